@@ -44,7 +44,7 @@ void bft_detach_note(struct bft_replica *r, const struct bft_signed *m)
 }
 
 /* [P-10.4, P-10.6] What the signer's own guard does not know was signed somewhere else. */
-static void judge_noted(struct bft_replica *r)
+static void check_noted(struct bft_replica *r)
 {
     for (uint32_t i = 0; i < BFT_SIGNED_KINDS; i++) {
         const struct bft_signed m = r->noted[i];
@@ -74,5 +74,5 @@ void bft_on_signer(struct bft_replica *r, const struct bft_guard *guard)
         bft_qc_put(r, &r->timeout_qc, named);
     else
         r->timeout_qc.used = false;
-    judge_noted(r);
+    check_noted(r);
 }

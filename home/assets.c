@@ -40,7 +40,7 @@ static void drop_last_name(char *path)
         *slash = '\0';
 }
 
-static bool look(char out[NODE_PATH_BYTES], struct place place, const char *name)
+static bool find_in(char out[NODE_PATH_BYTES], struct place place, const char *name)
 {
     char from[NODE_PATH_BYTES];
     out[0] = '\0';
@@ -58,19 +58,19 @@ bool node_is_installed(void)
 {
     char path[NODE_PATH_BYTES];
     /* A build folder may lie inside a prefix, which is then not its own. */
-    return look(path, (struct place){true, "/share/tandem"}, NULL) &&
-           !look(path, (struct place){false, ""}, "build.ninja");
+    return find_in(path, (struct place){true, "/share/tandem"}, NULL) &&
+           !find_in(path, (struct place){false, ""}, "build.ninja");
 }
 
 bool node_asset_find(char out[NODE_PATH_BYTES], enum node_asset kind, const char *name)
 {
     if (node_is_installed())
-        return look(out, PLACES[kind].installed, name);
+        return find_in(out, PLACES[kind].installed, name);
     if (kind == NODE_ASSET_CONTRACTS && node_artifacts_check(out) == NODE_ARTIFACTS_FRESH)
         kind = NODE_ASSET_COMMITTED;
     /* The first place once more, to name it. */
-    return look(out, PLACES[kind].built, name) || look(out, PLACES[kind].also_built, name) ||
-           look(out, PLACES[kind].built, name);
+    return find_in(out, PLACES[kind].built, name) || find_in(out, PLACES[kind].also_built, name) ||
+           find_in(out, PLACES[kind].built, name);
 }
 
 const char *node_asset_resolve(char buffer[NODE_PATH_BYTES], enum node_asset kind, const char *word,

@@ -82,7 +82,7 @@ void p2p_book_load(struct p2p_net *net)
                       wrong);
 }
 
-static bool belongs(const struct p2p_net *net, const struct p2p_learnt *l)
+static bool is_dialable_member(const struct p2p_net *net, const struct p2p_learnt *l)
 {
     return l->used && l->proven && l->dialable && p2p_is_member(net, &l->record.validator);
 }
@@ -108,10 +108,10 @@ static bool write_book(struct p2p_net *net)
     if (td_file_begin(&draft, net->book_path, 0644) != 0)
         return false;
     for (uint32_t i = 0; i < P2P_LEARNT_MAX; i++)
-        count += belongs(net, &net->learnt[i]) ? 1u : 0u;
+        count += is_dialable_member(net, &net->learnt[i]) ? 1u : 0u;
     fprintf(draft.stream, HEAD "%" PRIu32 "\n", count);
     for (uint32_t i = 0; i < P2P_LEARNT_MAX; i++)
-        if (belongs(net, &net->learnt[i]))
+        if (is_dialable_member(net, &net->learnt[i]))
             write_line(draft.stream, &net->learnt[i]);
     return td_file_commit(&draft, TD_FILE_UNSYNCED) == 0;
 }

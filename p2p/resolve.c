@@ -118,7 +118,7 @@ static uint32_t system_resolver(const char *host, uint16_t port, struct p2p_addr
     return count;
 }
 
-static void let_go(struct p2p_lookup *l)
+static void unref(struct p2p_lookup *l)
 {
     if (atomic_fetch_sub(&l->holders, 1) > 1)
         return;
@@ -136,7 +136,7 @@ static void *resolve(void *arg)
             l->found[kept++] = l->found[i];
     atomic_store(&l->count, kept);
     (void)eventfd_write(l->wake_fd, 1); /* the counter is at zero, so there is room */
-    let_go(l);
+    unref(l);
     return NULL;
 }
 
@@ -199,5 +199,5 @@ void p2p_lookup_cancel(struct p2p_lookup *lookup)
     if (lookup == NULL)
         return;
     event_free(lookup->wake);
-    let_go(lookup);
+    unref(lookup);
 }

@@ -54,7 +54,7 @@ struct overload {
     uint64_t busy_ms;      /* until when the provers have work */
 };
 
-static bool lies(const struct sim_world *w, uint32_t node)
+static bool is_byzantine(const struct sim_world *w, uint32_t node)
 {
     return node < (w->node_count - 1u) / 3u;
 }
@@ -76,9 +76,9 @@ static uint64_t units_of(const struct sim_world *w, uint64_t height)
     const struct bft_header *parent =
         height == 1 ? &w->base.genesis : &w->chain.final[height - 1u].block->header;
     const uint64_t interval = CAPACITY * (uint64_t)(w->cfg.interval_ns / SIM_MS) / 1000u;
-    const uint64_t own = b->payload == NULL            ? interval / 8u
-                         : lies(w, b->payload->author) ? BLOCK_UNITS_MAX
-                                                       : interval / 2u;
+    const uint64_t own = b->payload == NULL                    ? interval / 8u
+                         : is_byzantine(w, b->payload->author) ? BLOCK_UNITS_MAX
+                                                               : interval / 2u;
     return own + inbox_units(&b->header) - inbox_units(parent);
 }
 
@@ -104,7 +104,7 @@ static bool admits(const struct sim_world *w, const struct sim_node *n, uint64_t
     const struct overload *o = w->hook;
     const uint64_t time_s = l1_time_s(l1_number);
     const uint64_t proven = time_s > L1_FINALITY_S ? proven_at(o, time_s - L1_FINALITY_S) : 0;
-    return lies(w, n->id) ||
+    return is_byzantine(w, n->id) ||
            bft_backlog_check(&o->voters[n->id].backlog, height, proven,
                              bft_backlog_bound(CAPACITY, 0)) == BFT_BACKLOG_WITHIN;
 }

@@ -16,7 +16,7 @@ static struct bft_moment now_at(const struct sim_world *w, const struct sim_node
     return bft_moment_of(&n->view, w->now_ns);
 }
 
-static bool lies(const struct sim_world *w, const struct sim_node *n)
+static bool is_byzantine(const struct sim_world *w, const struct sim_node *n)
 {
     return !sim_honest(w, n->id) ||
            (w->cfg.envelopes == SIM_ENVELOPES_SIEGE && n->id < (w->node_count - 1u) / 3u);
@@ -120,7 +120,7 @@ static void release(struct sim_world *w, struct sim_node *n)
     sim_push(w, SIM_IT_WAKE, n->id, o->send_ns, 0);
     sim_check_release(w, n);
     keep_shares(w, n, n->id, o->opening.height, false);
-    if (lies(w, n) && o->opening.height % 3u == 0) /* the liars withhold together */
+    if (is_byzantine(w, n) && o->opening.height % 3u == 0) /* the liars withhold together */
         return;
     for (uint32_t to = 0; to < w->node_count; to++) {
         uint8_t bytes[SHARES_BYTES];
@@ -128,7 +128,7 @@ static void release(struct sim_world *w, struct sim_node *n)
         td_writer_init(&out, bytes, sizeof bytes);
         td_put_u8(&out, BFT_SHARES_KIND);
         td_put_u64(&out, o->opening.height);
-        td_put_u8(&out, lies(w, n) && below(w, 2) == 0);
+        td_put_u8(&out, is_byzantine(w, n) && below(w, 2) == 0);
         struct sim_frame *f = sim_frame_raw(&w->pool, n->id, bytes, sizeof bytes);
         sim_net_frame(w, n->id, to, f);
         sim_frame_drop(&w->pool, f);
@@ -221,8 +221,9 @@ static bool decide(struct sim_world *w, struct sim_node *n, const struct sim_blo
     b.raises = prev != NULL && prev->header.upgrades != block->header.upgrades;
     if (b.opens)
         b.payload = td_bytes_of(&block->payload->plaintexts, sizeof block->payload->plaintexts);
-    const enum bft_consent consent =
-        lies(w, n) ? BFT_CONSENT_GIVEN : bft_opening_vote(&n->opener.opening, &b, now_at(w, n));
+    const enum bft_consent consent = is_byzantine(w, n)
+                                         ? BFT_CONSENT_GIVEN
+                                         : bft_opening_vote(&n->opener.opening, &b, now_at(w, n));
     if (consent != BFT_CONSENT_WAITS)
         sim_node_step(
             w, n,
@@ -255,7 +256,7 @@ static void lead(struct sim_world *w, struct sim_node *n)
     enum bft_duty duty = bft_opening_lead(&o->opening, &b, now_at(w, n));
     if (duty == BFT_DUTY_WAIT && w->now_ns < o->make_ns)
         return;
-    const bool cheats = lies(w, n) && below(w, 4) == 0;
+    const bool cheats = is_byzantine(w, n) && below(w, 4) == 0;
     const bool besieged = w->cfg.envelopes == SIM_ENVELOPES_SIEGE && duty == BFT_DUTY_OPEN &&
                           now_at(w, n).rounds - o->executed.rounds <= SIEGE_ROUNDS;
     if (besieged || (cheats && below(w, 2) == 0))

@@ -33,7 +33,7 @@ static void name_of(char path[PATH_BYTES], const char *dir, uint64_t height)
 
 /* ---- writing and removing */
 
-static bool somebody_settles(const char *dir)
+static bool has_settle_status(const char *dir)
 {
     char path[PATH_BYTES];
     struct stat s;
@@ -59,7 +59,7 @@ static enum td_error put(const char *dir, uint64_t first, uint64_t last,
         return TD_E_IO;
     if (first < last) /* files of an earlier execution would be found before this one */
         remove_range(dir, first, last - 1u);
-    if (first > NODE_ARCHIVE_BLOCKS && !somebody_settles(dir))
+    if (first > NODE_ARCHIVE_BLOCKS && !has_settle_status(dir))
         remove_range(dir, first - NODE_ARCHIVE_BLOCKS, last - NODE_ARCHIVE_BLOCKS);
     return TD_OK;
 }

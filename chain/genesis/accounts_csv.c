@@ -181,7 +181,7 @@ static bool has_only(const char *text, const char *names)
     return true;
 }
 
-static const char *both(const char *unit, const char *other)
+static const char *common_unit(const char *unit, const char *other)
 {
     return unit == NULL || unit == other ? other : other == NULL ? unit : FOREIGN;
 }
@@ -197,7 +197,7 @@ static const char *unit_mentioned(const char *text)
                        : strstr(text, "Ξ") != NULL                            ? ETHER
                                                                               : NULL;
     while (next_word(word, &text))
-        unit = both(unit, is_among(word, OTHERS) ? FOREIGN : unit_named(word));
+        unit = common_unit(unit, is_among(word, OTHERS) ? FOREIGN : unit_named(word));
     return unit;
 }
 
@@ -314,7 +314,7 @@ static void begin_table(struct node_accounts_csv *r, const struct td_csv_row *he
         if ((amounts & BIT(i)) != 0)
             r->unit = header_unit(text);
         else if (((h.addresses | h.foreign) & BIT(i)) == 0)
-            r->hint = both(r->hint, unit_mentioned(text));
+            r->hint = common_unit(r->hint, unit_mentioned(text));
     }
 }
 
@@ -323,7 +323,7 @@ static void take_title(struct node_accounts_csv *r, const struct td_csv_row *row
     for (size_t i = 0; i < row->count; i++) {
         char text[FIELD_BYTES];
         copy_field(text, row, i);
-        r->title_unit = both(r->title_unit, unit_mentioned(text));
+        r->title_unit = common_unit(r->title_unit, unit_mentioned(text));
     }
 }
 
@@ -414,11 +414,11 @@ static const char *unit_beside(const struct node_accounts_csv *r, const struct t
         char text[FIELD_BYTES];
         copy_field(text, row, i);
         if ((is.units & ~r->notes & BIT(i)) != 0)
-            unit = both(unit, unit_named(text));
+            unit = common_unit(unit, unit_named(text));
         else if ((r->units & BIT(i)) != 0 && text[0] != '\0')
             unit = FOREIGN;
         else if (((is.addresses | is.amounts) & BIT(i)) == 0 && unit == NULL)
-            hinted = both(hinted, unit_mentioned(text));
+            hinted = common_unit(hinted, unit_mentioned(text));
     }
     /* A title or a note does not set the unit, but speaks against wei. */
     if (unit != NULL || hinted == NULL || hinted == WEI)

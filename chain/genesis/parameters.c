@@ -118,7 +118,7 @@ static bool put(struct node_genesis *g, struct node_genesis_report *report,
     uint64_t number = 0;
     switch (p->kind) {
     case NUMBER:
-        if (!node_judge_number(report, p->key, text, p->least[v], p->most[v], &number))
+        if (!node_check_number(report, p->key, text, p->least[v], p->most[v], &number))
             return false;
         if (p->size == sizeof(uint32_t))
             *(uint32_t *)to = (uint32_t)number;
@@ -126,9 +126,9 @@ static bool put(struct node_genesis *g, struct node_genesis_report *report,
             *(uint64_t *)to = number;
         return true;
     case ADDRESS:
-        return node_judge_address(report, p->key, text, to);
+        return node_check_address(report, p->key, text, to);
     case AMOUNT:
-        return node_judge_amount(report, p->key, text, to);
+        return node_check_amount(report, p->key, text, to);
     case TEXT:
         return node_genesis_set_text(report, p->key, text, to, p->size);
     case BOOLEAN:

@@ -56,7 +56,7 @@ bool node_genesis_set_text(struct node_genesis_report *report, const char *key, 
     return true;
 }
 
-bool node_judge_address(struct node_genesis_report *report, const char *path, const char *text,
+bool node_check_address(struct node_genesis_report *report, const char *path, const char *text,
                         struct td_addr *out)
 {
     struct td_addr checked;
@@ -73,7 +73,7 @@ bool node_judge_address(struct node_genesis_report *report, const char *path, co
     return true;
 }
 
-bool node_judge_number(struct node_genesis_report *report, const char *path, const char *digits,
+bool node_check_number(struct node_genesis_report *report, const char *path, const char *digits,
                        uint64_t least, uint64_t most, uint64_t *out)
 {
     char *end;
@@ -93,7 +93,7 @@ bool node_judge_number(struct node_genesis_report *report, const char *path, con
     return true;
 }
 
-bool node_judge_amount(struct node_genesis_report *report, const char *path, const char *text,
+bool node_check_amount(struct node_genesis_report *report, const char *path, const char *text,
                        struct exec_u256 *out)
 {
     struct td_wei wei;
@@ -165,13 +165,13 @@ static bool read_validator_key(struct node_reader *r, const char *path, uint32_t
     case ADDRESS:
     case OWNER:
         return node_read_kind(r, path, NODE_TOKEN_STRING) &&
-               node_judge_address(r->report, path, r->scan.text,
+               node_check_address(r->report, path, r->scan.text,
                                   which == OWNER ? &v->owner : &v->member.addr);
     case KEY:
         return read_bytes(r, path, v->member.key.b, TD_PUBKEY_BYTES);
     case STAKE:
         return node_read_kind(r, path, NODE_TOKEN_INTEGER) &&
-               node_judge_number(r->report, path, r->scan.text, 1, TD_STAKE_TOTAL_MAX,
+               node_check_number(r->report, path, r->scan.text, 1, TD_STAKE_TOTAL_MAX,
                                  &v->member.stake);
     case TRANSPORT:
         return read_bytes(r, path, v->transport, sizeof v->transport);
@@ -179,7 +179,7 @@ static bool read_validator_key(struct node_reader *r, const char *path, uint32_t
         return node_read_text(r, path, v->host, sizeof v->host);
     case PORT:
         if (!node_read_kind(r, path, NODE_TOKEN_INTEGER) ||
-            !node_judge_number(r->report, path, r->scan.text, 0, UINT16_MAX, &port))
+            !node_check_number(r->report, path, r->scan.text, 0, UINT16_MAX, &port))
             return false;
         v->port = (uint16_t)port;
         return true;

@@ -134,14 +134,14 @@ static void read_nonce(struct node_reader *r, const char *path, struct node_gene
     const char *text = r->scan.text;
     if (strncmp(text, "0x", 2) == 0 && node_amount_parse(&nonce, text) == NULL)
         td_wei_print(r->scan.text, &nonce);
-    (void)node_judge_number(r->report, path, text, 0, INT64_MAX, &a->nonce);
+    (void)node_check_number(r->report, path, text, 0, INT64_MAX, &a->nonce);
 }
 
 static void read_balance(struct node_reader *r, const char *path, struct node_genesis_account *a)
 {
     struct td_wei wei;
     const char *text = r->scan.text;
-    if (!node_judge_amount(r->report, path, text, &a->balance))
+    if (!node_check_amount(r->report, path, text, &a->balance))
         return;
     memcpy(wei.limb, a->balance.w, sizeof wei.limb);
     /* One wei is how other clients' files keep an account from being empty. */
@@ -198,7 +198,7 @@ static void read_account(struct node_reader *r)
     snprintf(prefix, sizeof prefix, "alloc.%.50s", r->scan.key);
     snprintf(address, sizeof address, "%s%.50s", strncmp(r->scan.key, "0x", 2) == 0 ? "" : "0x",
              r->scan.key);
-    const bool named = node_judge_address(r->report, prefix, address, &a.addr);
+    const bool named = node_check_address(r->report, prefix, address, &a.addr);
     if (node_read_kind(r, prefix, NODE_TOKEN_OBJECT))
         read_fields(r, prefix, &a);
     if (r->scan.err != TD_OK || !named)

@@ -37,12 +37,12 @@ uint32_t node_read_key(struct node_reader *r, char path[NODE_PATH_TEXT_BYTES], c
 
 /* These judge text that is read already.  A wrong checksum is NODE_FINDING_UNSAFE and no failure.
  */
-bool node_judge_address(struct node_genesis_report *report, const char *path, const char *text,
+bool node_check_address(struct node_genesis_report *report, const char *path, const char *text,
                         struct td_addr *out);
-bool node_judge_number(struct node_genesis_report *report, const char *path, const char *digits,
+bool node_check_number(struct node_genesis_report *report, const char *path, const char *digits,
                        uint64_t least, uint64_t most, uint64_t *out);
 /* At most 2^128 - 1 wei. */
-bool node_judge_amount(struct node_genesis_report *report, const char *path, const char *text,
+bool node_check_amount(struct node_genesis_report *report, const char *path, const char *text,
                        struct exec_u256 *out);
 
 /* ---- parameters.c */

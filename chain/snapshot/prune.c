@@ -32,11 +32,12 @@ static enum td_error load(struct planning *k, uint64_t height, bool receipts, st
 
 /* `tandem settle` drops a batch's blocks once a final block of L1 has finalized it.  It still reads
  * the newest finalized batch and the newest one proven in a final block. */
-static bool is_settled(const char *archive, const struct node_settling *told,
+static bool is_settled(const char *archive, const struct node_settling *progress,
                        const struct node_closed *batch)
 {
     struct node_archive_block block;
-    return batch->last_block < told->last_block.finalized && batch->last_block < told->sure_block &&
+    return batch->last_block < progress->last_block.finalized &&
+           batch->last_block < progress->sure_block &&
            node_archive_block_head(archive, batch->last_block, &block) == TD_E_NOTFOUND;
 }
 
@@ -45,17 +46,17 @@ static bool is_settled(const char *archive, const struct node_settling *told,
 static enum td_error find_batch(struct planning *k, const struct node_prune_range *range)
 {
     struct node_pruning *p = k->p;
-    struct node_settling told;
+    struct node_settling progress;
     char path[PATH_BYTES];
     snprintf(path, sizeof path, "%s/" NODE_SETTLING_FILE, p->archive);
-    const enum td_error daemon = node_settling_read(&told, path);
+    const enum td_error daemon = node_settling_read(&progress, path);
     if (daemon != TD_OK && daemon != TD_E_NOTFOUND)
         return TD_E_NOTFOUND;
     for (uint32_t i = 0; p->batch < range->batches; i++, p->batch++) {
         if (i == BATCHES_PER_STEP)
             return TD_E_BUSY;
         enum td_error err = node_archive_batch(p->archive, p->batch, &k->batch);
-        if (err == TD_OK && !(daemon == TD_OK ? is_settled(p->archive, &told, &k->batch.closed)
+        if (err == TD_OK && !(daemon == TD_OK ? is_settled(p->archive, &progress, &k->batch.closed)
                                               : k->batch.closed.last_block < range->settled))
             return TD_E_NOTFOUND;
         if (err == TD_OK && daemon != TD_OK) /* it has never run here to do that */

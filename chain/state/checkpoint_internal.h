@@ -24,7 +24,7 @@ struct node_state_log {
     uint64_t keys_leaves_max;      /* with more leaves, the next block renews it */
     struct store_error damage;     /* of the last read that failed (damage.h) */
     _Atomic uint64_t damage_count; /* any thread may read it */
-    uint64_t damage_told;          /* node_state_new_damage's own */
+    uint64_t damage_reported;      /* node_state_new_damage's own */
 
     /* The executing thread's: what has changed since the last checkpoint began, and its bounds. */
     uint64_t opened_height, blocks, changes, blocks_max, changes_max;

@@ -125,9 +125,9 @@ uint64_t node_state_damage(struct node_state *s, struct store_error *why)
 uint64_t node_state_new_damage(struct node_state *s, struct store_error *why)
 {
     struct node_state_log *l = s->log;
-    if (l == NULL || atomic_load(&l->damage_count) < 2u * l->damage_told)
+    if (l == NULL || atomic_load(&l->damage_count) < 2u * l->damage_reported)
         return 0;
-    return l->damage_told = node_state_damage(s, why);
+    return l->damage_reported = node_state_damage(s, why);
 }
 
 /* A page that has changed meanwhile fails the check like a damaged one.  The caller then finds it

@@ -287,7 +287,7 @@ static enum td_error move_some(struct node_page_log *l, uint8_t *piece, uint32_t
 }
 
 /* The file cache is dropped here, so that the writer's thread deletes the file quickly. */
-static void give_up(struct node_page_log *l, uint32_t slot)
+static void retire_file(struct node_page_log *l, uint32_t slot)
 {
     struct node_page_file *f = &l->files[slot];
     const int fd = f->fd;
@@ -322,7 +322,7 @@ static enum td_error clean_file(struct node_page_log *l, uint32_t slot, struct s
     if (err == TD_OK && l->files[slot].live_bytes > 0)
         return node_page_log_fail(l, why, TD_E_CORRUPT, file.number, "its directory has changed");
     if (err == TD_OK)
-        give_up(l, slot);
+        retire_file(l, slot);
     return err;
 }
 

@@ -44,7 +44,7 @@ static bool read_chain(struct l1_session *s, struct node_loss_chain *out, struct
            find_pinned(s, c);
 }
 
-static bool judge(struct l1_session *s, bool lost, const struct node_loss *loss)
+static bool refuse_if_lost(struct l1_session *s, bool lost, const struct node_loss *loss)
 {
     char shown[TD_ADDR_TEXT_BYTES];
     if (s->code != NODE_EXIT_OK || !lost)
@@ -84,7 +84,7 @@ bool bridge_check_recipient(struct l1_session *s, enum bridge_recipient kind)
         lost = true;
     }
     loss.advice = "Give --to an account that somebody controls, or leave it out";
-    return judge(s, lost, &loss);
+    return refuse_if_lost(s, lost, &loss);
 }
 
 bool bridge_check_twin(struct l1_session *s, const struct td_addr *token, const struct td_addr *to)
@@ -92,7 +92,7 @@ bool bridge_check_twin(struct l1_session *s, const struct td_addr *token, const 
     struct node_loss loss;
     struct td_addr l2_bridge;
     return session_call(s, s->l1, &s->contract, abi_bridge_l2_bridge(&l2_bridge)) &&
-           judge(s, node_loss_at_twin(&loss, &l2_bridge, token, to), &loss);
+           refuse_if_lost(s, node_loss_at_twin(&loss, &l2_bridge, token, to), &loss);
 }
 
 bool bridge_check_delivery(struct l1_session *s, const struct td_addr *l2_bridge,
@@ -101,7 +101,7 @@ bool bridge_check_delivery(struct l1_session *s, const struct td_addr *l2_bridge
     struct node_l1_contracts contracts = {.l2_bridge = *l2_bridge};
     struct node_loss loss;
     return find_pinned(s, &contracts) &&
-           judge(s, node_loss_of_delivery(&loss, &contracts, payload, redirect), &loss);
+           refuse_if_lost(s, node_loss_of_delivery(&loss, &contracts, payload, redirect), &loss);
 }
 
 bool bridge_check_call(struct l1_session *s, const struct td_addr *to, bool has_value,
@@ -111,5 +111,5 @@ bool bridge_check_call(struct l1_session *s, const struct td_addr *to, bool has_
     struct exec_reader state;
     struct node_loss loss;
     return read_chain(s, &chain, &state) &&
-           judge(s, node_loss_of_call(&loss, &chain, to, has_value, data), &loss);
+           refuse_if_lost(s, node_loss_of_call(&loss, &chain, to, has_value, data), &loss);
 }

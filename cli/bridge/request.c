@@ -143,8 +143,8 @@ bool bridge_entry_of(struct l1_session *s, const struct td_hash *l1_tx, uint32_t
 }
 
 /* One look.  *answer is NULL while the entry is not consumed, and `reason` says why. */
-static bool look_at_entry(struct l1_session *s, const struct bridge_entry *entry, json_t **answer,
-                          char reason[SESSION_LINE_BYTES])
+static bool poll_entry(struct l1_session *s, const struct bridge_entry *entry, json_t **answer,
+                       char reason[SESSION_LINE_BYTES])
 {
     struct td_hash hash;
     if (!session_ask(s, answer, NULL, "tandem_getRequest", "[\"0x%" PRIx64 "\"]", entry->op.index))
@@ -173,7 +173,7 @@ static bool look_at_entry(struct l1_session *s, const struct bridge_entry *entry
 bool bridge_await_entry(struct l1_session *s, const struct bridge_entry *entry, json_t **answer)
 {
     char reason[SESSION_LINE_BYTES];
-    while (look_at_entry(s, entry, answer, reason)) {
+    while (poll_entry(s, entry, answer, reason)) {
         if (*answer != NULL || s->o->no_wait)
             return true;
         session_wait(s, "%s", reason);
@@ -261,7 +261,7 @@ bool bridge_follow(struct l1_session *s, const struct td_hash *l1_tx)
         }
         if (found && !session_has_node(s))
             snprintf(reason, sizeof reason, "an L2 node to answer; --no-wait does without one");
-        else if (found && !look_at_entry(s, &entry, &answer, reason))
+        else if (found && !poll_entry(s, &entry, &answer, reason))
             return false;
         if (answer != NULL) {
             const bool good = report_outcome(s, &entry, answer);

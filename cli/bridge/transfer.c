@@ -175,8 +175,8 @@ static bool make_call(struct l1_session *s, const struct transfer *t, const stru
 }
 
 /* One look at both chains.  `awaited` stays empty once the transfer is finished. */
-static bool look(struct l1_session *s, const struct transfer *t, const char *tx,
-                 char awaited[SESSION_LINE_BYTES])
+static bool poll_transfer(struct l1_session *s, const struct transfer *t, const char *tx,
+                          char awaited[SESSION_LINE_BYTES])
 {
     uint64_t batch, index = 0;
     uint8_t outcome;
@@ -213,7 +213,7 @@ static bool follow(struct l1_session *s, const struct transfer *t, const struct 
     session_put_hash(s->result, "l2Transaction", &step->tx);
     for (;;) {
         char awaited[SESSION_LINE_BYTES] = "";
-        if (!look(s, t, tx, awaited))
+        if (!poll_transfer(s, t, tx, awaited))
             return false;
         if (awaited[0] == '\0')
             break;

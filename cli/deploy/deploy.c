@@ -25,9 +25,9 @@ struct deploying {
     const struct node_l1_deployment *c;
     const struct node_l1_plan *plan;
     struct l1_txmgr txmgr;
-    char prefix[32]; /* of the keys */
-    uint32_t told;   /* steps that are in a block and printed */
-    bool displaced;  /* the next step's nonce was used otherwise */
+    char prefix[32];   /* of the keys */
+    uint32_t reported; /* steps that are in a block and printed */
+    bool displaced;    /* the next step's nonce was used otherwise */
     uint32_t reverts;
     uint32_t repeats[NODE_L1_STEPS_MAX]; /* of a factory's steps, after reverts */
 };
@@ -72,7 +72,7 @@ static int misplaced(const struct deploying *d, const struct node_l1_step *s)
 
 /* Where the newest block counts, L1 is a development node, which may mine a transaction as it
  * arrives.  The sender's own pace would add half a second to each step that waits for a block. */
-static enum td_error look_early(struct deploying *d, const char *key)
+static enum td_error poll_early(struct deploying *d, const char *key)
 {
     struct l1_progress now;
     enum td_error err = TD_OK;
@@ -93,7 +93,7 @@ static int await(struct deploying *d, uint32_t step, enum l1_stage goal, struct 
     char key[STORE_OUTBOX_KEY_BYTES];
     int code;
     key_of(key, d, step);
-    if (goal > L1_STAGE_SENT && look_early(d, key) != TD_OK)
+    if (goal > L1_STAGE_SENT && poll_early(d, key) != TD_OK)
         return FAIL(d->c, NODE_EXIT_IO, "%s", l1_sender_why(d->txmgr.sender));
     do
         code = l1_txmgr_await(&d->txmgr, key, d->plan->steps[step].name, goal, now);
@@ -106,21 +106,21 @@ static int reverted(struct deploying *d)
 {
     char key[STORE_OUTBOX_KEY_BYTES];
     struct l1_progress now;
-    key_of(key, d, d->told);
+    key_of(key, d, d->reported);
     if (!d->plan->by_factory || ++d->reverts == L1_TRIES_MAX)
         return FAIL(d->c, NODE_EXIT_CHECK_FAILED, "%s: L1 reverted it\n%s",
-                    d->plan->steps[d->told].name, l1_txmgr_failure(&d->txmgr, key));
-    const int code = await(d, d->told, L1_STAGE_FINISHED, &now);
+                    d->plan->steps[d->reported].name, l1_txmgr_failure(&d->txmgr, key));
+    const int code = await(d, d->reported, L1_STAGE_FINISHED, &now);
     return code == NODE_EXIT_OK ? REPEAT : code;
 }
 
 /* Wait until a block has the next step; is it what the plan says? */
-static int tell(struct deploying *d)
+static int report_step(struct deploying *d)
 {
-    const struct node_l1_step *s = &d->plan->steps[d->told];
+    const struct node_l1_step *s = &d->plan->steps[d->reported];
     char text[TD_ADDR_TEXT_BYTES] = "";
     struct l1_progress now = {0};
-    const int code = await(d, d->told, L1_STAGE_MINED, &now);
+    const int code = await(d, d->reported, L1_STAGE_MINED, &now);
     if (code != NODE_EXIT_OK)
         return code;
     struct l1_receipt receipt = {.gas_used = now.gas, .created = s->created};
@@ -135,17 +135,17 @@ static int tell(struct deploying *d)
         return misplaced(d, s);
     if (s->creates)
         td_addr_print(text, &s->created);
-    fprintf(d->c->out, "%2" PRIu32 "/%" PRIu32 "  %-20s %9" PRIu64 " gas  %s\n", ++d->told,
+    fprintf(d->c->out, "%2" PRIu32 "/%" PRIu32 "  %-20s %9" PRIu64 " gas  %s\n", ++d->reported,
             d->plan->count, s->name, receipt.gas_used, text);
     fflush(d->c->out);
     return NODE_EXIT_OK;
 }
 
-static int tell_until(struct deploying *d, uint32_t count)
+static int report_steps(struct deploying *d, uint32_t count)
 {
     int code = NODE_EXIT_OK;
-    while (d->told < count && (code == NODE_EXIT_OK || code == L1_TXMGR_AGAIN))
-        code = tell(d);
+    while (d->reported < count && (code == NODE_EXIT_OK || code == L1_TXMGR_AGAIN))
+        code = report_step(d);
     return code;
 }
 
@@ -155,9 +155,9 @@ static int add(struct deploying *d, uint32_t step)
     char key[STORE_OUTBOX_KEY_BYTES], before[STORE_OUTBOX_KEY_BYTES];
     const struct node_l1_step *s = &d->plan->steps[step];
     struct l1_progress now;
-    const int code = tell_until(d, s->waits             ? step
-                                   : step < L1_OPEN_MAX ? 0
-                                                        : step + 1u - L1_OPEN_MAX);
+    const int code = report_steps(d, s->waits             ? step
+                                     : step < L1_OPEN_MAX ? 0
+                                                          : step + 1u - L1_OPEN_MAX);
     if (code != NODE_EXIT_OK)
         return code;
     key_of(key, d, step);
@@ -201,7 +201,7 @@ static int send_all(struct deploying *d)
     for (uint32_t i = 0; i < d->plan->count && code == NODE_EXIT_OK; i++)
         code = add(d, i);
     if (code == NODE_EXIT_OK)
-        code = tell_until(d, d->plan->count);
+        code = report_steps(d, d->plan->count);
     for (uint32_t i = 0; i < d->plan->count && code == NODE_EXIT_OK; i++)
         code = await(d, i, L1_STAGE_FINISHED, &now);
     return code;

@@ -135,7 +135,7 @@ static bool provide_deployer(struct layer *at)
 
 /* ---- the contracts */
 
-static bool provide(struct layer *at, enum node_pinned which)
+static bool ensure_deployed(struct layer *at, enum node_pinned which)
 {
     struct l1_session *s = at->s;
     const char *name = NODE_PINNED_NAMES[which];
@@ -167,12 +167,12 @@ static bool provide_all(struct layer *l1, struct layer *l2)
 {
     struct td_hash expected[NODE_PINNED_COUNT];
     for (enum node_pinned which = 0; which < NODE_PINNED_COUNT; which++) {
-        if (!provide(l1, which))
+        if (!ensure_deployed(l1, which))
             return false;
         expected[which] = l1->code_hash;
     }
     for (enum node_pinned which = 0; which < NODE_PINNED_COUNT; which++) {
-        if (!provide(l2, which))
+        if (!ensure_deployed(l2, which))
             return false;
         if (!td_hash_eq(&l2->code_hash, &expected[which]))
             return session_fail(l2->s, NODE_EXIT_CHECK_FAILED,

@@ -65,7 +65,7 @@ static enum td_error probe(const struct quote *q, const uint8_t *code, size_t le
     return err == TD_OK && e.gas == 0 ? TD_E_IO : err;
 }
 
-static uint64_t each(uint64_t gas, uint64_t base, uint64_t count)
+static uint64_t gas_per_item(uint64_t gas, uint64_t base, uint64_t count)
 {
     return gas > base ? (gas - base) / count : 0;
 }
@@ -81,7 +81,7 @@ static enum td_error read_gas_prices(struct quote *q)
         err = probe(q, ZEROS, sizeof ZEROS, &code);
     if (err == TD_OK)
         err = l1_rpc_slot_gas(q->d->rpc, &q->account, &q->head, &q->slot_gas);
-    q->byte_gas = each(code, q->contract_gas, PROBE_BYTES);
+    q->byte_gas = gas_per_item(code, q->contract_gas, PROBE_BYTES);
     return err;
 }
 
@@ -92,7 +92,7 @@ static enum td_error read_calldata_price(struct quote *q)
     memset(bytes, 0xff, sizeof bytes);
     const struct l1_call call = {.to = q->account, .data = td_bytes_of(bytes, sizeof bytes)};
     const enum td_error err = estimate(q, &call, &e);
-    q->calldata_gas = each(e.gas, CALL_GAS, PROBE_BYTES);
+    q->calldata_gas = gas_per_item(e.gas, CALL_GAS, PROBE_BYTES);
     return err;
 }
 
@@ -100,7 +100,7 @@ static enum td_error price_step(struct quote *q, uint32_t i, bool estimates)
 {
     const struct node_l1_step *s = &q->plan->steps[i];
     const struct node_l1_work *w = &s->work;
-    const uint64_t account_gas = each(q->contract_gas, CALL_GAS, 1);
+    const uint64_t account_gas = gas_per_item(q->contract_gas, CALL_GAS, 1);
     struct l1_estimate e = {.gas = 0};
     /* A gift may make a new account, which costs about what a contract's does. */
     q->gas[i] = CALL_GAS + DATA_BYTE_GAS * s->call.data.len + w->gas + w->slots * q->slot_gas +
@@ -188,7 +188,7 @@ static bool is_short(const struct quote *q)
 
 /* ---- before sending */
 
-static enum td_error weigh(struct quote *q)
+static enum td_error estimate_cost(struct quote *q)
 {
     enum td_error err = read_l1(q);
     if (err == TD_OK)
@@ -235,7 +235,7 @@ int node_l1_check_funds(const struct node_l1_deployment *d, const struct td_addr
     struct quote q = {.d = d, .plan = plan, .account = *account, .done = done, .further = further};
     enum td_error err = TD_E_IO;
     for (uint32_t i = 0; i < ATTEMPTS && err != TD_OK; i++)
-        err = weigh(&q);
+        err = estimate_cost(&q);
     if (err == TD_OK)
         await_funds(&q, patience_s);
     else

@@ -16,9 +16,9 @@
 #include "settlement/client/pace.h"
 #include "settlement/client/revert.h"
 
-#define LOOK_NS 500000000L
+#define POLL_NS 500000000L
 /* Between looks at a timelock that has longer than FAR_S to go. */
-#define SLOW_LOOK_S 30
+#define SLOW_POLL_S 30
 #define FAR_S 600u
 
 /* For the cost of what follows the contracts: a byte of the genesis file (EIP-7623), and the
@@ -106,7 +106,7 @@ static int send_step(struct upgrading *u)
                : code;
 }
 
-static int bear_silence(struct upgrading *u, enum td_error err)
+static int retry_or_fail(struct upgrading *u, enum td_error err)
 {
     const char *why = err == TD_E_NOTFOUND ? "its contracts are not those of a Tandem chain"
                       : l1_rpc_why(u->c->rpc)[0] != '\0' ? l1_rpc_why(u->c->rpc)
@@ -128,7 +128,7 @@ static enum td_error decide(struct upgrading *u)
     enum td_error err = upgrade_decide(u);
     if (err != TD_OK || u->step.kind != STEP_FAIL || u->step.text[0] == '\0' || u->tried[0] == '\0')
         return err;
-    nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
+    nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
     err = l1_rpc_head(u->c->rpc, L1_LATEST, &u->latest.head);
     return err == TD_OK ? upgrade_decide(u) : err;
 }
@@ -140,7 +140,7 @@ static int advance(struct upgrading *u)
     struct l1_pace pace = {.seen = false};
     enum td_error err = TD_OK;
     for (;;) {
-        struct timespec pause = {.tv_nsec = LOOK_NS};
+        struct timespec pause = {.tv_nsec = POLL_NS};
         const struct step *step = &u->step;
         int code = NODE_EXIT_OK;
         if (l1_pace_due(&pace, now_ns() / 1000000u)) {
@@ -162,7 +162,7 @@ static int advance(struct upgrading *u)
             fflush(u->progress);
         }
         if (err != TD_OK)
-            code = bear_silence(u, err);
+            code = retry_or_fail(u, err);
         else if (step->kind == STEP_SEND)
             code = send_step(u);
         else
@@ -172,7 +172,7 @@ static int advance(struct upgrading *u)
         if (code != NODE_EXIT_OK)
             return code;
         if (step->kind == STEP_TIMELOCK && step->due_s > u->latest.head.time + FAR_S)
-            pause.tv_sec = SLOW_LOOK_S;
+            pause.tv_sec = SLOW_POLL_S;
         nanosleep(&pause, NULL);
     }
 }

@@ -117,8 +117,8 @@ static inline bool upgrade_is_undecided(const struct upgrading *u, enum td_error
     return err == TD_OK && u->step.kind == STEP_UNDECIDED;
 }
 
-/* As node_l1_judge_entry, but the entry may pin any guest. */
-enum td_error upgrade_judge_verifier(const struct upgrading *u, const struct node_l1_program *entry,
+/* As node_l1_check_entry, but the entry may pin any guest. */
+enum td_error upgrade_check_verifier(const struct upgrading *u, const struct node_l1_program *entry,
                                      enum node_l1_verifier *out);
 /* Fills u->contracts.  After false, u->step is a failure. */
 bool upgrade_find_contracts(struct upgrading *u);

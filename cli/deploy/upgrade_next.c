@@ -400,11 +400,11 @@ static enum td_error next_of_backing(struct upgrading *u)
     return err;
 }
 
-enum td_error upgrade_judge_verifier(const struct upgrading *u, const struct node_l1_program *entry,
+enum td_error upgrade_check_verifier(const struct upgrading *u, const struct node_l1_program *entry,
                                      enum node_l1_verifier *out)
 {
     const struct node_l1_keys keys = {entry->whitelist, entry->exec_key, u->c->keys->key_hash};
-    return node_l1_judge_entry(&u->latest, entry, &keys, out);
+    return node_l1_check_entry(&u->latest, entry, &keys, out);
 }
 
 /* A step that fails, unless the version has a usable entry of a release, or is new and has none. */
@@ -417,8 +417,8 @@ static enum td_error check_listed(struct upgrading *u, uint32_t version,
         return err;
     /* An earlier version may pin any image of its guest, since the upgrade needs only its verifier.
      */
-    err = version < EXEC_VERSION_MAX ? upgrade_judge_verifier(u, entry, &is)
-                                     : node_l1_judge_entry(&u->latest, entry, u->c->keys, &is);
+    err = version < EXEC_VERSION_MAX ? upgrade_check_verifier(u, entry, &is)
+                                     : node_l1_check_entry(&u->latest, entry, u->c->keys, &is);
     if (err != TD_OK || is == NODE_L1_VERIFIER_USABLE)
         return err;
     if (is == NODE_L1_VERIFIER_FOREIGN)

@@ -54,7 +54,7 @@ static enum td_error warn_of(const struct others *o, const char *id)
     return err;
 }
 
-static enum td_error judge(const struct others *o)
+static enum td_error check_operation(const struct others *o)
 {
     struct upgrading *u = o->u;
     char id[TD_HASH_TEXT_BYTES];
@@ -104,7 +104,7 @@ static bool installs_other_code(const struct upgrading *u, struct td_bytes call)
 }
 
 /* TD_E_EXISTS: u->step is a failure. */
-static enum td_error see_call(void *ctx, const struct abi_timelock_call_scheduled_event *call)
+static enum td_error on_call(void *ctx, const struct abi_timelock_call_scheduled_event *call)
 {
     struct others *o = ctx;
     struct upgrading *u = o->u;
@@ -112,7 +112,7 @@ static enum td_error see_call(void *ctx, const struct abi_timelock_call_schedule
     struct abi_proxy_admin_transfer_ownership_args hub;
     enum td_error err = TD_OK;
     if (!td_hash_eq(&call->id, &o->op.id)) {
-        err = judge(o);
+        err = check_operation(o);
         o->op = (struct other){.id = call->id};
     }
     o->op.is_upgrade |= (o->moves_roles && td_addr_eq(target, &o->scheduler)) ||
@@ -159,9 +159,9 @@ enum td_error upgrade_check_pending(struct upgrading *u, enum upgrade_phase phas
     if (!upgrade_is_undecided(u, err) ||
         !(o.moves_roles || upgrade_replaces_code(&u->survey) || u->survey.unlisted != 0))
         return err;
-    err = node_l1_each_pending(&u->latest, &u->to.chain, 0, see_call, &o);
+    err = node_l1_each_pending(&u->latest, &u->to.chain, 0, on_call, &o);
     if (err == TD_OK)
-        err = judge(&o);
+        err = check_operation(&o);
     if (u->step.kind == STEP_FAIL)
         return TD_OK;
     /* Only a council's replacement needs old events. */

@@ -60,8 +60,8 @@ static enum td_error next_of_version(struct upgrading *u, uint64_t version, bool
     return err;
 }
 
-static enum td_error see_contrary_call(void *ctx,
-                                       const struct abi_timelock_call_scheduled_event *call)
+static enum td_error on_contrary_call(void *ctx,
+                                      const struct abi_timelock_call_scheduled_event *call)
 {
     struct upgrading *u = ctx;
     struct abi_verifier_hub_add_args add;
@@ -93,7 +93,7 @@ static void check_pending(struct upgrading *u)
 {
     if (!has_choice(u) || u->checked_proofs)
         return;
-    if (node_l1_each_pending(&u->latest, &u->c->genesis->contract, PENDING_PAGES, see_contrary_call,
+    if (node_l1_each_pending(&u->latest, &u->c->genesis->contract, PENDING_PAGES, on_contrary_call,
                              u) != TD_OK)
         node_cli_warn(u->c->cli, u->c->err,
                       "not all pending operations were checked for another kind of proof");
@@ -123,7 +123,7 @@ enum td_error upgrade_choose_verifier(struct upgrading *u)
     if (err == TD_OK)
         err = node_l1_read_hub_entry(&u->latest, &u->hub, listed, &entry);
     if (err == TD_OK && listed != 0)
-        err = upgrade_judge_verifier(u, &entry, &is);
+        err = upgrade_check_verifier(u, &entry, &is);
     if (err == TD_OK && is == NODE_L1_VERIFIER_USABLE)
         u->verifier = entry.verifier;
     if (err == TD_OK)

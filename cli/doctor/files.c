@@ -80,7 +80,7 @@ static void check_envelope_key(struct doctor *d)
 
 /* ---- the validator */
 
-static void say_key(struct doctor *d)
+static void report_key(struct doctor *d)
 {
     char addr[TD_ADDR_TEXT_BYTES];
     const bool known =
@@ -154,7 +154,7 @@ static void check_validator(struct doctor *d)
     d->has_key =
         doctor_result(d, "validator key", node_home_signer(&d->cli, d->err, NULL, &d->key));
     if (d->has_key)
-        say_key(d);
+        report_key(d);
     check_password(d);
     check_guard(d);
 }
@@ -169,7 +169,7 @@ static void check_remote(struct doctor *d)
     const bool taken = signer.in_use && !d->running;
     doctor_say(d, "remote signer", taken ? DOCTOR_WARN : DOCTOR_PASS, "%s",
                taken ? "serves another node: this one would be a standby" : "accepts this node");
-    say_key(d);
+    report_key(d);
 }
 
 /* ---- what the node writes */

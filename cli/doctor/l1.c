@@ -97,7 +97,7 @@ static bool check_quorum(struct doctor *d, struct l1_rpc *rpc)
     return true;
 }
 
-static void say_probed(void *d, bool ok, const char *text)
+static void report_probed(void *d, bool ok, const char *text)
 {
     doctor_say(d, "L1 endpoint", ok ? DOCTOR_PASS : DOCTOR_FAIL, "%s", text);
 }
@@ -114,7 +114,7 @@ static void probe_endpoints(struct doctor *d, const struct l1_freshness *freshne
                                   .sends = d->genesis == NULL ||
                                            doctor_option(d, NODE_OPT_L1_KEYSTORE)[0] != '\0',
                                   .freshness = freshness,
-                                  .report = say_probed,
+                                  .report = report_probed,
                                   .warn = warn_probed,
                                   .ctx = d};
     if (d->genesis != NULL) {
@@ -147,7 +147,8 @@ static bool check_endpoints(struct doctor *d, struct l1_rpc *rpc)
     return answers;
 }
 
-static void say_verified(void *d, const char *check, enum node_l1_verdict verdict, const char *text)
+static void report_verified(void *d, const char *check, enum node_l1_verdict verdict,
+                            const char *text)
 {
     /* A node works without backing, and its operator need not be the one who pays. */
     if (verdict == NODE_L1_FAILED && strcmp(check, "backing") == 0)
@@ -183,7 +184,7 @@ static void check_contracts(struct doctor *d, struct l1_rpc *rpc)
                                           .contracts = contracts,
                                           .cli = &d->cli,
                                           .pages = HISTORY_PAGES,
-                                          .report = say_verified,
+                                          .report = report_verified,
                                           .ctx = d};
     if (doctor_result(d, "L1 contracts", l1_keys_init_quietly(&keys, &d->cli, d->err))) {
         const enum td_error err = node_l1_verify(&config, &found);

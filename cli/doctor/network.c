@@ -114,21 +114,21 @@ static void check_way_in(struct doctor *d)
 {
     const struct node_genesis_validator *v =
         d->has_key ? node_genesis_validator(d->genesis, &d->key.addr) : NULL;
-    char listen[HOST_BYTES], told[HOST_BYTES] = "";
+    char listen[HOST_BYTES], advertised[HOST_BYTES] = "";
     uint8_t secret[32], public[32];
     uint16_t port;
     if (!node_socket_split(listen, sizeof listen, &port, doctor_option(d, NODE_OPT_P2P_LISTEN)))
         return;
-    if (node_socket_split(told, sizeof told, &port,
+    if (node_socket_split(advertised, sizeof advertised, &port,
                           doctor_option(d, NODE_OPT_P2P_EXTERNAL_ADDRESS)))
-        (void)count_resolved(d, "p2p.external_address", told);
+        (void)count_resolved(d, "p2p.external_address", advertised);
     else if (v != NULL && node_genesis_dialable(v))
-        snprintf(told, sizeof told, "%s", v->host);
-    if (told[0] != '\0' && !is_loopback(told) && is_loopback(listen))
+        snprintf(advertised, sizeof advertised, "%s", v->host);
+    if (advertised[0] != '\0' && !is_loopback(advertised) && is_loopback(listen))
         doctor_say(d, "address", DOCTOR_WARN,
                    "peers dial %s, but p2p.listen is on this machine only: without a proxy they "
                    "cannot connect",
-                   told);
+                   advertised);
     if (v == NULL || !node_genesis_dialable(v) ||
         !doctor_result(d, "address", node_home_transport(&d->cli, d->err, secret)))
         return;
@@ -153,7 +153,7 @@ static long long number_in(const json_t *object, const char *key)
     return json_integer_value(json_object_get(object, key));
 }
 
-static void say_status(struct doctor *d, const json_t *status)
+static void report_status(struct doctor *d, const json_t *status)
 {
     const json_t *quorum = json_object_get(status, "quorum"), *item;
     const bool stalled = text_in(status, "cause")[0] != '\0';
@@ -217,7 +217,7 @@ static void check_running(struct doctor *d, char own[NODE_PORT_HOLDER_BYTES])
     if (node_http_get(&client, "/status") == TD_OK && client.status == 200)
         status = node_json_load(td_bytes_of(client.body, client.body_len), 0, NULL);
     if (json_is_object(status))
-        say_status(d, status);
+        report_status(d, status);
     else
         doctor_say(d, "node", DOCTOR_FAIL,
                    "a process holds the chain database, but no node answers at %s. It may be "

@@ -6,7 +6,7 @@
 
 /* ---- signing */
 
-static void tell_outcome(const struct era_session *s, const struct era_halt *h)
+static void print_outcome(const struct era_session *s, const struct era_halt *h)
 {
     const bool keep = s->request.keep;
     const uint64_t height = (keep ? &h->provable : &h->proven)->closed.last_block;
@@ -47,7 +47,7 @@ static int sign(struct era_session *s, struct era_halt *h)
     int code = s->request.keep ? era_require_provable(s, h, 0) : NODE_EXIT_OK;
     if (code != NODE_EXIT_OK)
         return code;
-    tell_outcome(s, h);
+    print_outcome(s, h);
     code = era_confirm(s);
     if (code == NODE_EXIT_OK)
         code = era_unlock(s);

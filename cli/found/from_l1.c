@@ -21,7 +21,7 @@
 #include "l1/rebuild/snapshot.h"
 #include "storage/chain_form.h"
 
-#define TELL_NS UINT64_C(2000000000)
+#define PROGRESS_NS UINT64_C(2000000000)
 /* For nodes and members to supply off-chain data; the next run continues. */
 #define OFF_WAIT_NS (UINT64_C(300) * 1000000000)
 #define FAIL(c, code, ...) node_cli_fail((c)->flags->cli, (c)->flags->err, code, __VA_ARGS__)
@@ -38,7 +38,7 @@ struct context {
     uint32_t node_count;
     char database[NODE_PATH_BYTES], archive[NODE_PATH_BYTES];
     struct td_clock clock;
-    uint64_t told_ns, told_slots;
+    uint64_t printed_ns, printed_slots;
 };
 
 static int read_flags(struct context *c)
@@ -167,22 +167,22 @@ static int count_batches(struct context *c)
     return NODE_EXIT_OK;
 }
 
-static bool tell(void *ctx, const struct node_rebuild_progress *p)
+static bool on_progress(void *ctx, const struct node_rebuild_progress *p)
 {
     struct context *c = ctx;
     const uint64_t now = td_clock_mono_ns(&c->clock);
-    if (now - c->told_ns < TELL_NS)
+    if (now - c->printed_ns < PROGRESS_NS)
         return true;
     fprintf(c->flags->err,
             "batch %" PRIu64 " of %" PRIu64 ", block %" PRIu64 ", %" PRIu64 " slots a second\n",
             p->batches, c->batches, p->height,
-            (p->slots - c->told_slots) * 1000u / ((now - c->told_ns) / 1000000u));
-    c->told_ns = now;
-    c->told_slots = p->slots;
+            (p->slots - c->printed_slots) * 1000u / ((now - c->printed_ns) / 1000000u));
+    c->printed_ns = now;
+    c->printed_slots = p->slots;
     return true;
 }
 
-static void tell_second_pass(void *ctx)
+static void print_second_pass(void *ctx)
 {
     const struct context *c = ctx;
     fputs(
@@ -326,19 +326,19 @@ static int fill_database(struct context *c, struct node_rebuild_progress *out)
                .options = &cli->config,
                .archive = c->archive,
                .off_wait_ns = OFF_WAIT_NS},
-        .progress = tell,
+        .progress = on_progress,
         .ctx = c};
     struct node_rebuild_result result = {.why = ""};
     node_cli_path(c->database, cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
     node_home_archive_path(c->archive, cli);
-    c->told_ns = td_clock_mono_ns(&c->clock);
+    c->printed_ns = td_clock_mono_ns(&c->clock);
     enum td_error err = c->flags->snapshot == NULL
                             ? TD_OK
                             : node_rebuild_from_snapshot(&options, c->flags->snapshot, &result);
     if (err == TD_E_UNSUPPORTED || (err == TD_OK && result.lacks_off_tree))
         node_cli_warn(cli, c->flags->err, "going on without the snapshot: %s", result.why);
-    c->told_slots = 0;
-    options.before_off_chain = tell_second_pass; /* a snapshot's database is not in place before */
+    c->printed_slots = 0;
+    options.before_off_chain = print_second_pass; /* a snapshot's database is not in place before */
     if (err == TD_OK || err == TD_E_UNSUPPORTED)
         err = node_rebuild(&options, &result);
     if (err == TD_E_EXISTS && c->flags->replace) {

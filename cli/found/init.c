@@ -18,7 +18,7 @@
 #define NEWEST_VERSION "4"
 _Static_assert(EXEC_VERSION_MAX == 4u, "NEWEST_VERSION");
 
-void node_init_tell(const struct node_init *n, const char *verb, const char *path)
+void node_init_report(const struct node_init *n, const char *verb, const char *path)
 {
     if (!n->cli->json)
         fprintf(n->out, "%-7s %s\n", verb, path);
@@ -202,7 +202,7 @@ static int make_folders(const struct node_init *n)
         const int code = node_home_folder(n->cli, n->err, path, &made);
         if (code != NODE_EXIT_OK)
             return code;
-        node_init_tell(n, made ? "made" : "kept", path);
+        node_init_report(n, made ? "made" : "kept", path);
     }
     return NODE_EXIT_OK;
 }
@@ -212,7 +212,7 @@ static int make_config(const struct node_init *n)
     const char *file = n->cli->file;
     struct stat st;
     if (n->config_text == NULL) {
-        node_init_tell(n, "kept", file);
+        node_init_report(n, "kept", file);
         return NODE_EXIT_OK;
     }
     const bool exists = stat(file, &st) == 0;
@@ -227,7 +227,7 @@ static int make_config(const struct node_init *n)
     free(target);
     if (failed != 0)
         return NODE_INIT_FAIL(n, NODE_EXIT_CANT_CREATE, "%s: %s", file, strerror(cause));
-    node_init_tell(n, exists ? "changed" : "made", file);
+    node_init_report(n, exists ? "changed" : "made", file);
     return NODE_EXIT_OK;
 }
 
@@ -244,7 +244,7 @@ static int make_transport(struct node_init *n)
     node_transport_public(n->transport, secret);
     td_secret_wipe(secret, sizeof secret);
     node_cli_home_path(path, n->cli, "keys/transport.key");
-    node_init_tell(n, made ? "made" : "kept", path);
+    node_init_report(n, made ? "made" : "kept", path);
     return NODE_EXIT_OK;
 }
 

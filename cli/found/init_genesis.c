@@ -187,7 +187,7 @@ int node_init_make_genesis(struct node_init *n)
         code = store(n, path);
     if (code != NODE_EXIT_OK)
         return code;
-    node_init_tell(n, !n->store_genesis ? "kept" : existed ? "changed" : "made", path);
+    node_init_report(n, !n->store_genesis ? "kept" : existed ? "changed" : "made", path);
     const struct node_genesis_validator *v =
         n->has_key ? node_genesis_validator(g, &n->key.addr) : NULL;
     if (v != NULL)

@@ -8,7 +8,7 @@
 /* ---- init.c */
 
 /* One line about a file: `verb` is "made", "kept" or "changed". */
-void node_init_tell(const struct node_init *n, const char *verb, const char *path);
+void node_init_report(const struct node_init *n, const char *verb, const char *path);
 const char *node_init_option(const struct node_init *n, enum node_option option);
 /* Set an option, here and in tandem.toml; `flag` is what a complaint names. */
 int node_init_choose(struct node_init *n, const char *flag, enum node_option option,

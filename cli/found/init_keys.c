@@ -75,7 +75,7 @@ static int draw_password(const struct node_init *n, const char *path)
     td_secret_wipe(text, sizeof text);
     if (e != TD_OK)
         return NODE_INIT_FAIL(n, NODE_EXIT_CANT_CREATE, "%s: %s", path, why.text);
-    node_init_tell(n, "made", path);
+    node_init_report(n, "made", path);
     return NODE_EXIT_OK;
 }
 
@@ -223,9 +223,9 @@ static int make_validator_key(struct node_init *n)
         return code;
     n->has_key = true;
     node_home_guard_path(guard, n->cli);
-    node_init_tell(n, make ? "made" : "kept", n->key.path);
+    node_init_report(n, make ? "made" : "kept", n->key.path);
     if (make)
-        node_init_tell(n, "made", guard);
+        node_init_report(n, "made", guard);
     return NODE_EXIT_OK;
 }
 
@@ -243,7 +243,7 @@ static int make_l1_key(struct node_init *n)
         const int code = node_home_l1_key(n->cli, n->err, &file);
         if (code == NODE_EXIT_OK) {
             n->account = file.addr;
-            node_init_tell(n, "kept", path);
+            node_init_report(n, "kept", path);
         }
         return code;
     }
@@ -256,7 +256,7 @@ static int make_l1_key(struct node_init *n)
         code = node_home_key_create(n->cli, n->err, &key, &n->account, NULL);
     node_password_wipe(&own);
     if (code == NODE_EXIT_OK)
-        node_init_tell(n, "made", path);
+        node_init_report(n, "made", path);
     return code;
 }
 
@@ -328,7 +328,7 @@ static int make_registration(struct node_init *n)
                                   "%s exists, is no registration, and stays as it is", files[i]);
         if (node_registration_write(&r, files[i]) != 0)
             return NODE_INIT_FAIL(n, NODE_EXIT_CANT_CREATE, "%s: %s", files[i], strerror(errno));
-        node_init_tell(n, "made", files[i]);
+        node_init_report(n, "made", files[i]);
         snprintf(n->registration, sizeof n->registration, "%s", files[i]);
     }
     return NODE_EXIT_OK;

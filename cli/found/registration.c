@@ -218,8 +218,8 @@ static const char *get_all(struct node_registration *r, const json_t *root)
     return bad;
 }
 
-static void judge(struct node_registration *r, const json_t *root,
-                  char why[NODE_REGISTRATION_WHY_BYTES])
+static void validate(struct node_registration *r, const json_t *root,
+                     char why[NODE_REGISTRATION_WHY_BYTES])
 {
     const char *format = json_string_value(json_object_get(root, "format"));
     struct td_hash digest;
@@ -260,7 +260,7 @@ bool node_registration_read(struct node_registration *r, const char *path,
         snprintf(why, NODE_REGISTRATION_WHY_BYTES, "%d:%d: %s", where.line, where.column,
                  where.text);
     else
-        judge(r, root, why);
+        validate(r, root, why);
     json_decref(root);
     free(text);
     return why[0] == '\0';

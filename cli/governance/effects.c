@@ -12,8 +12,8 @@ static void warn_unless_read(struct l1_session *s, enum td_error err)
                       l1_rpc_why(s->l1));
 }
 
-static bool heed(struct l1_session *s, enum node_l1_conflict conflict,
-                 const struct td_hash *upgrade)
+static bool check_conflict(struct l1_session *s, enum node_l1_conflict conflict,
+                           const struct td_hash *upgrade)
 {
     char id[TD_HASH_TEXT_BYTES];
     td_hash_print(id, upgrade);
@@ -46,7 +46,7 @@ bool gov_check_targets(struct l1_session *s, const struct node_l1_at *at,
     struct td_hash upgrade;
     warn_unless_read(
         s, node_l1_review_against_upgrade(at, &s->chain, targets, count, &conflict, &upgrade));
-    return heed(s, conflict, &upgrade);
+    return check_conflict(s, conflict, &upgrade);
 }
 
 /* ---- lift */
@@ -146,7 +146,7 @@ struct authorized {
     bool pending;
 };
 
-static enum td_error see_authorized(void *ctx, const struct abi_timelock_call_scheduled_event *call)
+static enum td_error on_authorized(void *ctx, const struct abi_timelock_call_scheduled_event *call)
 {
     struct authorized *a = ctx;
     if (!td_hash_eq(&call->id, &a->id) || a->s->code != NODE_EXIT_OK)
@@ -173,8 +173,8 @@ static bool check_approval(struct l1_session *s, const struct node_l1_at *at,
     if (td_hash_eq(&upgrade, &p->operation))
         return true;
     if (conflict == NODE_L1_HELD_BACK)
-        return heed(s, conflict, &upgrade);
-    warn_unless_read(s, node_l1_each_pending(at, &s->chain, 0, see_authorized, &a));
+        return check_conflict(s, conflict, &upgrade);
+    warn_unless_read(s, node_l1_each_pending(at, &s->chain, 0, on_authorized, &a));
     if (!a.pending)
         node_cli_warn(s->cli, s->err,
                       "an upgrade is pending, so this operation must not call the council, as a "

@@ -52,7 +52,7 @@ bool gov_print_call(struct l1_session *s, const struct l1_call *call)
 /* ---- finding operations */
 
 struct search {
-    struct node_l1_search search; /* first: `see` gets its address */
+    struct node_l1_search search; /* first: `on_event` gets its address */
     json_t *operations;           /* by id */
 };
 
@@ -87,7 +87,7 @@ static enum td_error note_call(struct search *s, const struct l1_log *log)
     return json_array_append_new(calls, call) == 0 ? TD_OK : TD_E_NOMEM;
 }
 
-static enum td_error see(struct node_l1_search *search, const struct l1_log *log)
+static enum td_error on_event(struct node_l1_search *search, const struct l1_log *log)
 {
     struct search *s = (struct search *)search;
     struct abi_timelock_call_salt_event salt;
@@ -158,7 +158,8 @@ static bool find_pending(struct l1_session *s, json_t *pending,
     static const struct l1_abi_entry *const EVENTS[] = {&ABI_TIMELOCK_CALL_SCHEDULED_EVENT,
                                                         &ABI_TIMELOCK_CALL_SALT_EVENT,
                                                         &ABI_TIMELOCK_ROLE_GRANTED_EVENT, NULL};
-    struct search found = {.search = {.see = see, .events = EVENTS}, .operations = json_object()};
+    struct search found = {.search = {.on_event = on_event, .events = EVENTS},
+                           .operations = json_object()};
     const enum td_error err = node_l1_search_back(at, &timelock->address, &found.search);
     bool good = err == TD_OK ||
                 session_fail(s, NODE_EXIT_UNAVAILABLE,

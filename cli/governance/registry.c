@@ -46,7 +46,7 @@ bool gov_read_seats(struct l1_session *s, struct gov_seats *out, const char *tex
     return out->count > 0 || session_fail(s, NODE_EXIT_USAGE, "SEATS: none is named");
 }
 
-static void say_gatekeeper(struct l1_session *s, const struct td_addr *gatekeeper)
+static void print_gatekeeper(struct l1_session *s, const struct td_addr *gatekeeper)
 {
     char text[TD_ADDR_TEXT_BYTES];
     td_addr_print(text, gatekeeper);
@@ -76,7 +76,7 @@ bool gov_show_successor(struct l1_session *s, const struct td_addr *registry)
         !gov_call(s, registry, abi_registry_seats(&seats, L1_ABI_ROOM(room))))
         return false;
     session_say(s, "registry    %s", text);
-    say_gatekeeper(s, &gatekeeper);
+    print_gatekeeper(s, &gatekeeper);
     for (size_t i = 0; i < seats.count; i++) {
         struct abi_validator is;
         if (!gov_call(s, registry, abi_registry_validator_of_v2(room[i].validator, &is)))
@@ -93,8 +93,7 @@ struct replacement {
     struct td_hash *id;
 };
 
-static enum td_error see_replacement(void *ctx,
-                                     const struct abi_timelock_call_scheduled_event *call)
+static enum td_error on_replacement(void *ctx, const struct abi_timelock_call_scheduled_event *call)
 {
     const struct replacement *r = ctx;
     if (td_addr_eq(&call->target, &r->chain) &&
@@ -108,7 +107,7 @@ bool gov_find_replacement(struct l1_session *s, struct td_hash *id)
     struct node_l1_at at;
     if (!gov_head(s, &at))
         return false;
-    if (node_l1_each_pending(&at, &s->chain, 0, see_replacement,
+    if (node_l1_each_pending(&at, &s->chain, 0, on_replacement,
                              &(struct replacement){s->chain, id}) != TD_OK)
         node_cli_warn(s->cli, s->err, "not all pending operations were read: %s",
                       l1_rpc_why(s->l1));

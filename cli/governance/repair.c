@@ -133,7 +133,7 @@ static bool add_entry(struct l1_session *s, struct repair *r, const struct node_
     enum node_l1_verifier is;
     if ((o->verifier != NULL &&
          !session_address_option(s, "--verifier", o->verifier, &next.verifier)) ||
-        !gov_answered(s, node_l1_judge_entry(&r->at, &next, &o->keys, &is)))
+        !gov_answered(s, node_l1_check_entry(&r->at, &next, &o->keys, &is)))
         return false;
     if (is != NODE_L1_VERIFIER_USABLE)
         return session_fail(s, NODE_EXIT_CHECK_FAILED,
@@ -421,7 +421,7 @@ struct others {
 };
 
 /* One that the members hold back is no obstacle, or a proposer could block every repair. */
-static enum td_error see_pending(void *ctx, const struct abi_timelock_call_scheduled_event *call)
+static enum td_error on_pending(void *ctx, const struct abi_timelock_call_scheduled_event *call)
 {
     struct others *o = ctx;
     const struct repair *r = o->r;
@@ -454,7 +454,7 @@ static bool check_pending(struct l1_session *s, struct repair *r)
     struct others o = {.s = s, .r = r};
     if (!gov_operation_id(s, &r->op, &r->id) || !gov_timelock(s, &o.timelock))
         return false;
-    const enum td_error err = node_l1_each_pending(&r->at, &s->chain, 0, see_pending, &o);
+    const enum td_error err = node_l1_each_pending(&r->at, &s->chain, 0, on_pending, &o);
     td_hash_print(id, &o.conflict);
     if (err == TD_E_EXISTS)
         return session_fail(s, NODE_EXIT_CHECK_FAILED,

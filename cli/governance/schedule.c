@@ -415,8 +415,8 @@ static bool read_authorized(struct l1_session *s, const struct node_l1_at *at,
     return good;
 }
 
-static bool say_next(struct l1_session *s, const struct node_l1_at *at,
-                     const struct node_l1_timelock *timelock, const struct slot *slot)
+static bool print_next(struct l1_session *s, const struct node_l1_at *at,
+                       const struct node_l1_timelock *timelock, const struct slot *slot)
 {
     char id[TD_HASH_TEXT_BYTES], when[NODE_ERA_WHEN_BYTES];
     const bool checked = node_l1_has_scheduler(timelock);
@@ -477,7 +477,7 @@ bool gov_schedule_operation(struct l1_session *s, const struct gov_operation *op
     session_end(s);
     if (slot.ready_s == 0)
         return session_fail(s, NODE_EXIT_CHECK_FAILED, "%s was scheduled and then cancelled", id);
-    return say_next(s, &at, &timelock, &slot);
+    return print_next(s, &at, &timelock, &slot);
 }
 
 bool gov_schedule(struct l1_session *s)

@@ -14,7 +14,7 @@ struct listing {
     struct td_hash after; /* one that adds the entry, or lists another; zero: none */
 };
 
-static enum td_error see_table(void *ctx, const struct abi_timelock_call_scheduled_event *call)
+static enum td_error on_table(void *ctx, const struct abi_timelock_call_scheduled_event *call)
 {
     struct listing *l = ctx;
     struct abi_council_set_version_args set;
@@ -26,7 +26,7 @@ static enum td_error see_table(void *ctx, const struct abi_timelock_call_schedul
     return TD_OK;
 }
 
-static enum td_error see_hub(void *ctx, const struct abi_timelock_call_scheduled_event *call)
+static enum td_error on_hub(void *ctx, const struct abi_timelock_call_scheduled_event *call)
 {
     struct listing *l = ctx;
     struct abi_verifier_hub_add_args add;
@@ -44,9 +44,9 @@ static enum td_error see_hub(void *ctx, const struct abi_timelock_call_scheduled
 
 /* Pending operations count, since a replacement may be scheduled in several steps. */
 static void apply_pending(struct l1_session *s, const struct node_l1_at *at,
-                          node_l1_call_visitor see, struct listing *l)
+                          node_l1_call_visitor on_event, struct listing *l)
 {
-    if (node_l1_each_pending(at, &s->chain, 0, see, l) != TD_OK)
+    if (node_l1_each_pending(at, &s->chain, 0, on_event, l) != TD_OK)
         node_cli_warn(s->cli, s->err, "not all pending operations were read: %s",
                       l1_rpc_why(s->l1));
 }
@@ -65,7 +65,7 @@ static enum td_error check_version(struct l1_session *s, const struct node_l1_at
         return err;
     if (abi_verifier_hub_disable_decode(&disable, call->data)) {
         l.entry = disable.version;
-        apply_pending(s, at, see_table, &l);
+        apply_pending(s, at, on_table, &l);
         *ends = l.named;
         if (listed != l.entry)
             return TD_OK;
@@ -78,7 +78,7 @@ static enum td_error check_version(struct l1_session *s, const struct node_l1_at
         err = node_l1_read_hub_entry(at, &l.hub, l.entry, &there);
         l.exists = !td_addr_is_zero(&there.verifier);
         l.disabled = there.disabled;
-        apply_pending(s, at, see_hub, &l);
+        apply_pending(s, at, on_hub, &l);
         *ends = l.entry <= 1u || !l.exists || l.disabled; /* entry 1 is version 1's */
         *after = l.after;
     }

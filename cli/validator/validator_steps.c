@@ -10,16 +10,16 @@
 #include "common/exit_codes.h"
 #include "node/ops/ops.h"
 
-#define LOOK_S 2u
+#define POLL_S 2u
 /* Five minutes without a new block or an answer: the chain may need the rest of the stake. */
-#define IDLE_LOOKS_MAX (300u / LOOK_S)
+#define IDLE_POLLS_MAX (300u / POLL_S)
 /* Half a minute without a new block, while the node says that it is behind. */
-#define STUCK_LOOKS_MAX (30u / LOOK_S)
+#define STUCK_POLLS_MAX (30u / POLL_S)
 /* One until a set can be sealed, two until it signs, one for a turn to lead, and as many again for
  * a newcomer who came first. */
 #define EPOCHS_MAX 8u
 
-struct outlook {
+struct key_status {
     bool known, offered, needs_key;
     uint64_t keyed_stake, epoch, final;
 };
@@ -29,7 +29,7 @@ static uint64_t number(const json_t *object, const char *name)
     return (uint64_t)json_integer_value(json_object_get(object, name));
 }
 
-static bool look(struct node_ask *node, struct outlook *out)
+static bool poll_status(struct node_ask *node, struct key_status *out)
 {
     json_t *status = node_ask_status(node);
     const json_t *envelopes = json_object_get(status, "envelopes");
@@ -40,13 +40,13 @@ static bool look(struct node_ask *node, struct outlook *out)
         json_is_true(json_object_get(status, "syncing")) ||
         (state != NULL && strcmp(state, node_offer_text(NODE_OFFER_UNKNOWN)) == 0);
     if (status != NULL)
-        *out = (struct outlook){.known = !is_behind,
-                                .offered = json_is_true(json_object_get(envelopes, "offered")),
-                                .needs_key = key != NULL && strcmp(key, "waiting") == 0,
-                                .keyed_stake = keyed != NULL ? (uint64_t)json_integer_value(keyed)
-                                                             : UINT64_MAX,
-                                .epoch = number(status, "epoch"),
-                                .final = number(status, "final")};
+        *out = (struct key_status){
+            .known = !is_behind,
+            .offered = json_is_true(json_object_get(envelopes, "offered")),
+            .needs_key = key != NULL && strcmp(key, "waiting") == 0,
+            .keyed_stake = keyed != NULL ? (uint64_t)json_integer_value(keyed) : UINT64_MAX,
+            .epoch = number(status, "epoch"),
+            .final = number(status, "final")};
     json_decref(status);
     return status != NULL;
 }
@@ -94,13 +94,13 @@ static int first_step(struct validator_command *v, const char **refusal, struct 
     return code == NODE_EXIT_OK ? validator_check(v, validator_read(v)) : code;
 }
 
-static int await_key(struct validator_command *v, struct node_ask *node, struct outlook now,
+static int await_key(struct validator_command *v, struct node_ask *node, struct key_status now,
                      struct td_wei total, const struct td_addr *weaker)
 {
     const uint64_t last_epoch = now.epoch + EPOCHS_MAX;
     for (uint32_t idle = 0; now.needs_key && !fits(v, total, room_now(v, now.keyed_stake));) {
         const struct td_wei space = room_now(v, now.keyed_stake);
-        const struct outlook before = now;
+        const struct key_status before = now;
         const char *refusal = NULL;
         int code = NODE_EXIT_OK;
         if (!is_active(v) && !td_wei_is_zero(&space))
@@ -109,11 +109,11 @@ static int await_key(struct validator_command *v, struct node_ask *node, struct 
             return code;
         if (refusal != NULL)
             return in_one_step(v, "the registry refuses a part of the stake");
-        if (idle >= IDLE_LOOKS_MAX || now.epoch > last_epoch)
+        if (idle >= IDLE_POLLS_MAX || now.epoch > last_epoch)
             return in_one_step(v, "the node has not registered its envelope key");
         fflush(v->l1.prover.out);
-        sleep(LOOK_S);
-        idle = look(node, &now) && now.final > before.final ? 0 : idle + 1u;
+        sleep(POLL_S);
+        idle = poll_status(node, &now) && now.final > before.final ? 0 : idle + 1u;
         /* Nobody else may be sealing, and others may have joined or left. */
         if (now.epoch != before.epoch && validator_read(v) == TD_OK && is_active(v) &&
             v->own.first_set == NODE_STAKE_NEVER)
@@ -126,17 +126,17 @@ static int await_key(struct validator_command *v, struct node_ask *node, struct 
 }
 
 /* A node that is behind tells of an old epoch, or of none. */
-static bool await_node(struct validator_command *v, struct node_ask *node, struct outlook *now)
+static bool await_node(struct validator_command *v, struct node_ask *node, struct key_status *now)
 {
     fputs(
         "waiting until this home's node has caught up, to see whether the chain offers encryption; "
         "--at-once does not wait\n",
         v->l1.prover.out);
     fflush(v->l1.prover.out);
-    for (uint32_t stuck = 0; !now->known && stuck < STUCK_LOOKS_MAX;) {
+    for (uint32_t stuck = 0; !now->known && stuck < STUCK_POLLS_MAX;) {
         const uint64_t final = now->final;
-        sleep(LOOK_S);
-        stuck = look(node, now) && now->final > final ? 0 : stuck + 1u;
+        sleep(POLL_S);
+        stuck = poll_status(node, now) && now->final > final ? 0 : stuck + 1u;
     }
     return now->known;
 }
@@ -150,11 +150,11 @@ static bool is_small(const struct validator_command *v, struct td_wei total)
 static int step(struct validator_command *v, struct node_ask *node, struct td_wei total,
                 const struct td_addr *weaker)
 {
-    struct outlook now;
+    struct key_status now;
     struct td_wei rest;
     if (is_active(v) && td_wei_cmp(&total, &v->own.amount) <= 0)
         return NODE_EXIT_OK;
-    if (!look(node, &now))
+    if (!poll_status(node, &now))
         return is_small(v, total) ? NODE_EXIT_OK
                                   : in_one_step(v, "this home's node does not answer");
     if (!now.known && !fits(v, total, room_now(v, UINT64_MAX))) {

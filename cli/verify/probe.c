@@ -29,8 +29,8 @@ struct trial {
     bool failed, contract_missing, history_missing;
 };
 
-__attribute__((format(printf, 3, 4))) static void say(struct trial *t, bool ok, const char *format,
-                                                      ...)
+__attribute__((format(printf, 3, 4))) static void add_line(struct trial *t, bool ok,
+                                                           const char *format, ...)
 {
     char text[TEXT_BYTES];
     va_list args;
@@ -55,7 +55,7 @@ static bool serves(struct trial *t, const char *what, enum td_error err)
                                                      : td_error_text(err);
     const char *hint = l1_failure_hint(cause, why);
     const bool has_hint = hint[0] != '\0' && hint != l1_cause_hint(L1_CAUSE_OTHER);
-    say(t, false, "no %s (%s)%s%s", what, why, has_hint ? "; " : "", has_hint ? hint : "");
+    add_line(t, false, "no %s (%s)%s%s", what, why, has_hint ? "; " : "", has_hint ? hint : "");
     /* One refusal must not make the next check fail unasked. */
     l1_rpc_wake(t->rpc);
     return false;
@@ -72,25 +72,25 @@ static bool try_heads(struct trial *t)
     if (!serves(t, "answer", l1_rpc_chain_id(t->rpc, &t->chain_id)))
         return false;
     if (t->probe->chain_id != 0 && t->chain_id != t->probe->chain_id) {
-        say(t, false, "it is of chain %" PRIu64 ", genesis wants %" PRIu64, t->chain_id,
-            t->probe->chain_id);
+        add_line(t, false, "it is of chain %" PRIu64 ", genesis wants %" PRIu64, t->chain_id,
+                 t->probe->chain_id);
         return false;
     }
     if (!serves(t, BLOCKS[L1_LATEST], l1_rpc_head(t->rpc, L1_LATEST, &t->latest)))
         return false;
     const uint64_t now_s = td_clock_wall_ms(&clock) / 1000u;
     if (now_s > HEAD_OLD_S && t->latest.time < now_s - HEAD_OLD_S)
-        say(t, false, "it is behind: its newest block, %" PRIu64 ", is %" PRIu64 " s old; %s",
-            t->latest.number, now_s - t->latest.time, l1_cause_hint(L1_CAUSE_BEHIND));
+        add_line(t, false, "it is behind: its newest block, %" PRIu64 ", is %" PRIu64 " s old; %s",
+                 t->latest.number, now_s - t->latest.time, l1_cause_hint(L1_CAUSE_BEHIND));
     else if (l1_rpc_behind(t->rpc) != NULL)
-        say(t, false, "%s; %s", l1_rpc_behind(t->rpc), l1_cause_hint(L1_CAUSE_BEHIND));
+        add_line(t, false, "%s; %s", l1_rpc_behind(t->rpc), l1_cause_hint(L1_CAUSE_BEHIND));
     t->has_final = serves(t, BLOCKS[tag], l1_rpc_head(t->rpc, tag, &t->final));
     t->stalled = t->has_final && t->latest.number > t->final.number + L1_UNFINALIZED_MAX;
     if (t->stalled)
-        say(t, false,
-            "L1's finality is stalled at block %" PRIu64 ", %" PRIu64
-            " behind its head (not_finalizing); " L1_UNFINALIZED_HINT,
-            t->final.number, t->latest.number - t->final.number);
+        add_line(t, false,
+                 "L1's finality is stalled at block %" PRIu64 ", %" PRIu64
+                 " behind its head (not_finalizing); " L1_UNFINALIZED_HINT,
+                 t->final.number, t->latest.number - t->final.number);
     return true;
 }
 
@@ -135,7 +135,7 @@ static void try_estimates(struct trial *t)
     struct l1_estimate estimate;
     if (serves(t, "gas estimates", l1_rpc_estimate(t->rpc, &EMPTY_CALL, &t->latest, &estimate)) &&
         estimate.gas == 0)
-        say(t, false, "no gas estimates (eth_estimateGas refuses an empty transfer)");
+        add_line(t, false, "no gas estimates (eth_estimateGas refuses an empty transfer)");
 }
 
 /* A transfer of zeros without a signature: a node rejects it, and a filter refuses the method. */
@@ -150,8 +150,8 @@ static void try_submitting(struct trial *t)
     const struct l1_refusal refusal = {.code = json_integer_value(json_object_get(error, "code")),
                                        .text = text != NULL ? text : ""};
     if (l1_cause_of(&refusal) == L1_CAUSE_UNSUPPORTED)
-        say(t, false, "no sending (eth_sendRawTransaction: %.120s); %s", refusal.text,
-            l1_cause_hint(L1_CAUSE_UNSUPPORTED));
+        add_line(t, false, "no sending (eth_sendRawTransaction: %.120s); %s", refusal.text,
+                 l1_cause_hint(L1_CAUSE_UNSUPPORTED));
     json_decref(answer);
 }
 
@@ -217,8 +217,8 @@ static void compare(struct trial *t, struct trial *first)
     struct l1_head block;
     if (l1_rpc_block(higher->rpc, lower->number, &block) == TD_OK &&
         !td_hash_eq(&block.hash, &lower->hash))
-        say(t, false, "its finalized block %" PRIu64 " differs from that of %s", lower->number,
-            first->name);
+        add_line(t, false, "its finalized block %" PRIu64 " differs from that of %s", lower->number,
+                 first->name);
 }
 
 static void try_endpoint(struct trial *t, struct trial *first)
@@ -236,13 +236,13 @@ static void try_endpoint(struct trial *t, struct trial *first)
     if (t->final.number > 0 && first->rpc != NULL)
         compare(t, first);
     if (!t->failed)
-        say(t, true,
-            "chain %" PRIu64 ", block %" PRIu64
-            " is finalized; serves its state, gas estimates, and logs "
-            "over %" PRIu32 " blocks%s%s",
-            t->chain_id, t->final.number, t->range,
-            t->history_missing ? ", but none of a day ago" : "",
-            t->contract_missing ? "; the chain's contract has not started in that block" : "");
+        add_line(t, true,
+                 "chain %" PRIu64 ", block %" PRIu64
+                 " is finalized; serves its state, gas estimates, and logs "
+                 "over %" PRIu32 " blocks%s%s",
+                 t->chain_id, t->final.number, t->range,
+                 t->history_missing ? ", but none of a day ago" : "",
+                 t->contract_missing ? "; the chain's contract has not started in that block" : "");
 }
 
 void node_l1_probe(const struct node_l1_probe *probe)
@@ -255,7 +255,7 @@ void node_l1_probe(const struct node_l1_probe *probe)
         char why[160];
         (void)td_url_redact(t.name, sizeof t.name, td_bytes_of_text(url));
         if (l1_rpc_new(&t.rpc, &one, why) != TD_OK) {
-            say(&t, false, "%s", why[0] != '\0' ? why : "out of memory");
+            add_line(&t, false, "%s", why[0] != '\0' ? why : "out of memory");
             continue;
         }
         if (probe->freshness != NULL)

@@ -37,7 +37,7 @@ report(struct verifying *v, enum node_l1_verdict is, const char *format, va_list
         v->c->report(v->c->ctx, v->check, is, text);
 }
 
-void verify_say(struct verifying *v, enum node_l1_verdict is, const char *format, ...)
+void verify_report(struct verifying *v, enum node_l1_verdict is, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
@@ -129,8 +129,8 @@ void verify_lineage(struct verifying *v, const struct td_addr *newest, struct no
     if (v->err == TD_OK)
         v->err = node_l1_read_lineage(&v->at, newest, out);
     if (out->count == NODE_L1_LINEAGE_MAX)
-        verify_say(v, NODE_L1_FAILED, "%s has replaced too many contracts to check them all",
-                   verify_name(v, newest));
+        verify_report(v, NODE_L1_FAILED, "%s has replaced too many contracts to check them all",
+                      verify_name(v, newest));
 }
 
 static void read_addresses(struct verifying *v)
@@ -170,16 +170,16 @@ static void read_addresses(struct verifying *v)
 static void expect_number(struct verifying *v, const char *what, uint64_t is, uint64_t wanted)
 {
     if (is != wanted)
-        verify_say(v, NODE_L1_FAILED, "%s is %" PRIu64 " on L1, and should be %" PRIu64, what, is,
-                   wanted);
+        verify_report(v, NODE_L1_FAILED, "%s is %" PRIu64 " on L1, and should be %" PRIu64, what,
+                      is, wanted);
 }
 
 static void expect_hash(struct verifying *v, const char *what, struct td_hash is,
                         const struct td_hash *wanted)
 {
     if (!td_hash_eq(&is, wanted))
-        verify_say(v, NODE_L1_FAILED, "the chain was started with %s than the genesis file's",
-                   what);
+        verify_report(v, NODE_L1_FAILED, "the chain was started with %s than the genesis file's",
+                      what);
 }
 
 static void check_first_set(struct verifying *v)
@@ -213,8 +213,8 @@ static void check_genesis_file(struct verifying *v)
     }
     v->err = err == TD_E_NOTFOUND ? TD_OK : err;
     if (!listed)
-        verify_say(v, NODE_L1_NOTICE,
-                   "the genesis file is not on L1, so a rebuild from L1 needs a copy of it");
+        verify_report(v, NODE_L1_NOTICE,
+                      "the genesis file is not on L1, so a rebuild from L1 needs a copy of it");
     node_l1_genesis_file_free(&file);
     free(other);
 }
@@ -246,7 +246,7 @@ static void check_genesis(struct verifying *v)
                   g->validators_max);
     check_first_set(v);
     if (v->upgraded && verify_number(v, chain, abi_chain_proven_version) < g->version)
-        verify_say(v, NODE_L1_FAILED, "the chain was started below the genesis file's version");
+        verify_report(v, NODE_L1_FAILED, "the chain was started below the genesis file's version");
     if (v->upgraded && v->err == TD_OK)
         check_genesis_file(v);
     verify_pass(v, "the chain was started with this file's block, state, limits and validators");
@@ -258,8 +258,8 @@ static void expect_address(struct verifying *v, const char *what, struct td_addr
                            const char *whose, const struct td_addr *wanted)
 {
     if (!td_addr_eq(&is, wanted))
-        verify_say(v, NODE_L1_FAILED, "%s is %s, and should be %s %s", what, verify_name(v, &is),
-                   whose, verify_name(v, wanted));
+        verify_report(v, NODE_L1_FAILED, "%s is %s, and should be %s %s", what, verify_name(v, &is),
+                      whose, verify_name(v, wanted));
 }
 
 static void expect_timelock(struct verifying *v, const char *what, const struct td_addr *contract,
@@ -283,9 +283,9 @@ static void check_council_proxy(struct verifying *v)
     if (v->err == TD_OK)
         v->err = node_l1_scheduler_serves(&v->at, &is->scheduler, &is->council, &serves);
     if (!serves)
-        verify_say(v, NODE_L1_FAILED,
-                   "the scheduler %s names another timelock, council or previous scheduler",
-                   verify_name(v, &is->scheduler));
+        verify_report(v, NODE_L1_FAILED,
+                      "the scheduler %s names another timelock, council or previous scheduler",
+                      verify_name(v, &is->scheduler));
 }
 
 static void check_new_owners(struct verifying *v)
@@ -357,8 +357,8 @@ static void check_owners(struct verifying *v)
 static void expect_delay(struct verifying *v, const char *what, uint64_t is, uint32_t wanted)
 {
     if (is != wanted)
-        verify_say(v, NODE_L1_FAILED, "%s is %" PRIu64 " s on L1, and should be %" PRIu32 " s",
-                   what, is, wanted);
+        verify_report(v, NODE_L1_FAILED, "%s is %" PRIu64 " s on L1, and should be %" PRIu32 " s",
+                      what, is, wanted);
 }
 
 static void expect_getter(struct verifying *v, const char *what, const struct td_addr *contract,
@@ -431,22 +431,25 @@ static void check_capacity(struct verifying *v)
     const uint64_t usual = node_l1_inbox_rate(g, capacity != 0 ? capacity : g->proving_capacity);
     verify_begin(v, "capacity");
     if (capacity == 0 && node_l1_is_release(v->release) && !node_l1_has_capacity(v->release))
-        verify_say(v, NODE_L1_NOTICE,
-                   "capacity undeclared: a minority can drop final blocks\nDeclare it with the "
-                   "upgrade: tandem l1 upgrade --capacity UNITS");
+        verify_report(v, NODE_L1_NOTICE,
+                      "capacity undeclared: a minority can drop final blocks\nDeclare it with the "
+                      "upgrade: tandem l1 upgrade --capacity UNITS");
     else if (capacity == 0 && (!g->development || g->proving_capacity != 0))
-        verify_say(v, NODE_L1_NOTICE,
-                   "capacity undeclared: a minority can drop final blocks\nThe governor declares "
-                   "it: tandem gov schedule set-capacity UNITS");
+        verify_report(
+            v, NODE_L1_NOTICE,
+            "capacity undeclared: a minority can drop final blocks\nThe governor declares "
+            "it: tandem gov schedule set-capacity UNITS");
     else if (capacity != 0 && capacity < node_capacity_min(g))
-        verify_say(v, NODE_L1_NOTICE,
-                   "the capacity is %" PRIu64 ", and this chain's empty blocks call for %" PRIu64,
-                   capacity, node_capacity_min(g));
+        verify_report(v, NODE_L1_NOTICE,
+                      "the capacity is %" PRIu64
+                      ", and this chain's empty blocks call for %" PRIu64,
+                      capacity, node_capacity_min(g));
     if (rate != usual)
-        verify_say(v, NODE_L1_NOTICE,
-                   "the inbox takes %" PRIu64 " gas a second without surcharge, not the default of "
-                   "%" PRIu64 ": one independent prover has to sustain that",
-                   rate, usual);
+        verify_report(v, NODE_L1_NOTICE,
+                      "the inbox takes %" PRIu64
+                      " gas a second without surcharge, not the default of "
+                      "%" PRIu64 ": one independent prover has to sustain that",
+                      rate, usual);
     if (capacity == 0)
         verify_pass(v, "a development chain need not declare one");
     else
@@ -472,18 +475,18 @@ static void check_backing(struct verifying *v)
     node_amount_print(a, &declared);
     node_amount_print(b, &sum);
     if (!fits || td_wei_cmp(&declared, &sum) != 0)
-        verify_say(v, NODE_L1_FAILED, "%s of genesis balances are declared, and the file has %s", a,
-                   fits ? b : "more than 2^256 wei");
+        verify_report(v, NODE_L1_FAILED, "%s of genesis balances are declared, and the file has %s",
+                      a, fits ? b : "more than 2^256 wei");
     node_amount_print(b, &missing);
     if (!td_wei_is_zero(&missing))
-        verify_say(v, NODE_L1_FAILED,
-                   "%s of the genesis balances of %s are not paid in, so no ether can leave, "
-                   "deposits included\nPay it: tandem l1 upgrade --back",
-                   b, a);
+        verify_report(v, NODE_L1_FAILED,
+                      "%s of the genesis balances of %s are not paid in, so no ether can leave, "
+                      "deposits included\nPay it: tandem l1 upgrade --back",
+                      b, a);
     node_amount_print(a, &credited);
     node_amount_print(b, &held);
     if (td_wei_cmp(&held, &credited) < 0)
-        verify_say(v, NODE_L1_FAILED, "the bridge owes this chain %s, and holds only %s", a, b);
+        verify_report(v, NODE_L1_FAILED, "the bridge owes this chain %s, and holds only %s", a, b);
     verify_pass(v, "the genesis balances are paid in, and the bridge holds %s for this chain", a);
 }
 

@@ -19,7 +19,7 @@ static const char PROXY[] = "TransparentUpgradeableProxy";
 static void note_reading(struct verifying *v, enum td_error err, const struct node_l1_code *code)
 {
     if (err == TD_E_MALFORMED)
-        verify_say(v, NODE_L1_FAILED, "nothing to compare with: %s", code->text);
+        verify_report(v, NODE_L1_FAILED, "nothing to compare with: %s", code->text);
     v->err = err;
 }
 
@@ -48,20 +48,20 @@ bool verify_is(struct verifying *v, const struct td_addr *contract, const char *
     return node_l1_is_release(verify_identify(v, contract, name).release);
 }
 
-void verify_say_unknown(struct verifying *v, const struct td_addr *contract, const char *name)
+void verify_report_unknown(struct verifying *v, const struct td_addr *contract, const char *name)
 {
-    verify_say(v, NODE_L1_FAILED, "%s does not have this release's code of %s",
-               verify_name(v, contract), name);
+    verify_report(v, NODE_L1_FAILED, "%s does not have this release's code of %s",
+                  verify_name(v, contract), name);
 }
 
 static void expect(struct verifying *v, const struct td_addr *contract, const char *name)
 {
     if (!verify_is(v, contract, name))
-        verify_say_unknown(v, contract, name);
+        verify_report_unknown(v, contract, name);
 }
 
 /* The admin that counts is the one in its code. */
-static bool obeys(const struct node_l1_code *proxy, const struct td_addr *admin)
+static bool has_admin(const struct node_l1_code *proxy, const struct td_addr *admin)
 {
     const struct td_hash wanted = l1_abi_word_of_addr(admin);
     return td_hash_eq(&proxy->filling.immutables[0], &wanted);
@@ -72,7 +72,8 @@ bool verify_is_proxy(struct verifying *v, const struct td_addr *proxy)
     const struct node_l1_code code = verify_identify(v, proxy, PROXY);
     struct td_addr admin;
     node_l1_created(&admin, proxy, NODE_L1_PROXY_ADMIN_NONCE);
-    return node_l1_is_released(&code) && obeys(&code, &admin) && verify_is(v, &admin, "ProxyAdmin");
+    return node_l1_is_released(&code) && has_admin(&code, &admin) &&
+           verify_is(v, &admin, "ProxyAdmin");
 }
 
 static void check_proxy(struct verifying *v, const struct td_addr *proxy)
@@ -81,10 +82,10 @@ static void check_proxy(struct verifying *v, const struct td_addr *proxy)
     struct td_addr admin;
     node_l1_created(&admin, proxy, NODE_L1_PROXY_ADMIN_NONCE);
     if (!node_l1_is_released(&code))
-        verify_say_unknown(v, proxy, PROXY);
-    else if (!obeys(&code, &admin))
-        verify_say(v, NODE_L1_FAILED, "the proxy %s obeys another admin than the one it created",
-                   verify_name(v, proxy));
+        verify_report_unknown(v, proxy, PROXY);
+    else if (!has_admin(&code, &admin))
+        verify_report(v, NODE_L1_FAILED, "the proxy %s obeys another admin than the one it created",
+                      verify_name(v, proxy));
     expect(v, &admin, "ProxyAdmin");
 }
 
@@ -94,7 +95,7 @@ static enum node_l1_release check_implementation(struct verifying *v, enum node_
 {
     const struct node_l1_code code = verify_release(v, kind, implementation);
     if (!node_l1_is_released(&code))
-        verify_say_unknown(v, &code.address, code.name);
+        verify_report_unknown(v, &code.address, code.name);
     return code.release;
 }
 
@@ -125,7 +126,7 @@ static void check_registry(struct verifying *v)
                                     : v->first_registry;
     const enum node_l1_release release = verify_registry_release(v, &code);
     if (!v->by_factory && !node_l1_is_release(release))
-        verify_say_unknown(v, &code, "Registry");
+        verify_report_unknown(v, &code, "Registry");
     else if (td_addr_eq(&v->first_registry, &v->is.registry))
         verify_warn_of_registry(v, release);
 }
@@ -148,12 +149,13 @@ static void check_council_behind_proxy(struct verifying *v)
     const struct node_l1_addresses *is = &v->is;
     check_proxy(v, &is->council);
     if (!node_l1_has_council_proxy(verify_release(v, NODE_L1_COUNCIL, &is->council_code).release))
-        verify_say_unknown(v, &is->council_code, "Council");
+        verify_report_unknown(v, &is->council_code, "Council");
     else if (!is_initialized(v, &is->council))
-        verify_say(v, NODE_L1_FAILED, "the council %s is not initialized, so anybody can take it",
-                   verify_name(v, &is->council));
+        verify_report(v, NODE_L1_FAILED,
+                      "the council %s is not initialized, so anybody can take it",
+                      verify_name(v, &is->council));
     if (!node_l1_has_council_proxy(verify_identify(v, &is->scheduler, "Scheduler").release))
-        verify_say_unknown(v, &is->scheduler, "Scheduler");
+        verify_report_unknown(v, &is->scheduler, "Scheduler");
 }
 
 /* The replaced ones stay in use: by Rewards, and by the scheduler for what has been executed. */
@@ -211,8 +213,8 @@ void verify_note_entry(struct verifying *v, uint64_t entry)
     if (v->entry_count < VERIFY_ENTRIES_MAX)
         v->entries[v->entry_count++] = entry;
     else
-        verify_say(v, NODE_L1_FAILED, "the hub has too many entries to check entry %" PRIu64,
-                   entry);
+        verify_report(v, NODE_L1_FAILED, "the hub has too many entries to check entry %" PRIu64,
+                      entry);
 }
 
 /* The guest in whose place an entry's image belongs.  An unknown image is the newest one if it
@@ -230,7 +232,7 @@ static enum node_guest place_of(struct verifying *v, uint64_t entry,
     return last == entry ? NODE_GUEST_NEWEST : guest;
 }
 
-static void say_other_keys(struct verifying *v, uint64_t entry, const struct node_l1_keys *there)
+static void report_other_keys(struct verifying *v, uint64_t entry, const struct node_l1_keys *there)
 {
     const enum node_guest place = place_of(v, entry, there);
     const struct node_guest_info *guest = &NODE_GUESTS[place];
@@ -251,25 +253,26 @@ static void say_other_keys(struct verifying *v, uint64_t entry, const struct nod
                  "a guest image that no release has\nIf you trust its deployer, get their "
                  "tandem-guest.elf, and build or install Tandem with %s=FILE",
                  guest->variable);
-    verify_say(v, NODE_L1_FAILED,
-               "entry %" PRIu64 " of the hub has other keys than this program, so it accepts "
-               "proofs of %s",
-               entry, text);
+    verify_report(v, NODE_L1_FAILED,
+                  "entry %" PRIu64 " of the hub has other keys than this program, so it accepts "
+                  "proofs of %s",
+                  entry, text);
 }
 
-static void say_other_verifier(struct verifying *v, uint64_t entry, const struct td_addr *verifier)
+static void report_other_verifier(struct verifying *v, uint64_t entry,
+                                  const struct td_addr *verifier)
 {
     bool mock = false;
     if (v->err == TD_OK)
         v->err = node_l1_read_mock(&v->at, verifier, &mock);
-    verify_say(v, NODE_L1_FAILED, "entry %" PRIu64 " of the hub is %s, which is %s", entry,
-               verify_name(v, verifier),
-               mock ? "a local network's verifier of " NODE_MOCK_PROOFS_TEXT
-                    : "not this release's verifier and may accept anything");
+    verify_report(v, NODE_L1_FAILED, "entry %" PRIu64 " of the hub is %s, which is %s", entry,
+                  verify_name(v, verifier),
+                  mock ? "a local network's verifier of " NODE_MOCK_PROOFS_TEXT
+                       : "not this release's verifier and may accept anything");
 }
 
 /* Returns the release of the entry's guest; NODE_L1_NO_CODE if the entry is not usable. */
-static enum node_l1_release judge(struct verifying *v, uint32_t index, bool listed)
+static enum node_l1_release check_entry(struct verifying *v, uint32_t index, bool listed)
 {
     const uint64_t entry = v->entries[index];
     struct node_l1_program p = {.disabled = true};
@@ -287,7 +290,7 @@ static enum node_l1_release judge(struct verifying *v, uint32_t index, bool list
                                                    &keys.key_hash),
                      &code);
     if (!node_l1_is_released(&code)) {
-        say_other_verifier(v, entry, &p.verifier);
+        report_other_verifier(v, entry, &p.verifier);
         return NODE_L1_UNKNOWN_CODE;
     }
     v->verifiers[index] = p.verifier;
@@ -298,7 +301,7 @@ static enum node_l1_release judge(struct verifying *v, uint32_t index, bool list
                                            ? NODE_L1_THIS_RELEASE
                                            : verify_old_guest(v, &keys);
     if (!node_l1_is_release(guest))
-        say_other_keys(v, entry, &keys);
+        report_other_keys(v, entry, &keys);
     return guest;
 }
 
@@ -315,19 +318,20 @@ static void check_version(struct verifying *v, const enum node_l1_release *guest
     }
     if (is == NODE_L1_NO_CODE &&
         (version == NODE_L1_PROVEN_VERSION || (version > NODE_L1_PROVEN_VERSION && entry != 0)))
-        verify_say(v, NODE_L1_FAILED, "version %" PRIu64 " has no usable verifier", version);
+        verify_report(v, NODE_L1_FAILED, "version %" PRIu64 " has no usable verifier", version);
     verify_guest_proves(v, is, version);
     const uint64_t oldest = v->by_factory ? OLD_VERSION : v->c->genesis->version;
     if (entry != 0 && (version < oldest || version > EXEC_VERSION_MAX))
-        verify_say(v, NODE_L1_FAILED,
-                   "the table lists version %" PRIu64 ", which this chain does not have", version);
+        verify_report(v, NODE_L1_FAILED,
+                      "the table lists version %" PRIu64 ", which this chain does not have",
+                      version);
 }
 
 /* From version 2 on, the entries of the consecutive versions above one prove it too. */
 static void check_rival_guests(struct verifying *v, const enum node_l1_release *guests)
 {
     uint32_t first = VERIFY_ENTRIES_MAX; /* the index of the lowest version's usable entry */
-    uint64_t proven = 0, told = 0;
+    uint64_t proven = 0, reported = 0;
     for (uint64_t version = NODE_L1_PROVEN_VERSION; version <= EXEC_VERSION_MAX; version++) {
         uint64_t entry;
         uint32_t i = 0;
@@ -341,13 +345,14 @@ static void check_rival_guests(struct verifying *v, const enum node_l1_release *
         if (first == VERIFY_ENTRIES_MAX) {
             first = i;
             proven = version;
-        } else if (guests[i] != guests[first] && entry != told) {
-            told = entry;
-            verify_say(v, NODE_L1_NOTICE,
-                       "two guests prove version %" PRIu64 ", in entries %" PRIu64 " and %" PRIu64
-                       ": any difference between them is a fault, which freezes the chain\nRetire "
-                       "the older one when no chain needs it: see docs/operate/upgrade.md",
-                       proven, v->entries[first], entry);
+        } else if (guests[i] != guests[first] && entry != reported) {
+            reported = entry;
+            verify_report(
+                v, NODE_L1_NOTICE,
+                "two guests prove version %" PRIu64 ", in entries %" PRIu64 " and %" PRIu64
+                ": any difference between them is a fault, which freezes the chain\nRetire "
+                "the older one when no chain needs it: see docs/operate/upgrade.md",
+                proven, v->entries[first], entry);
         }
     }
 }
@@ -361,9 +366,9 @@ static void check_wanted_version(struct verifying *v)
          version--)
         verify_view(v, &v->is.council, abi_council_entry_of((uint64_t)version, &entry));
     if (entry == 0)
-        verify_say(v, NODE_L1_NOTICE,
-                   "L1 does not list upgrade.version, so the chain cannot activate it\nList it: "
-                   "tandem l1 upgrade");
+        verify_report(v, NODE_L1_NOTICE,
+                      "L1 does not list upgrade.version, so the chain cannot activate it\nList it: "
+                      "tandem l1 upgrade");
 }
 
 void verify_check_verifiers(struct verifying *v)
@@ -379,7 +384,7 @@ void verify_check_verifiers(struct verifying *v)
     if (v->upgraded)
         verify_view(v, &v->is.council, abi_council_versions(&listed, L1_ABI_ROOM(room)));
     if (v->upgraded && listed.count == 0)
-        verify_say(v, NODE_L1_FAILED, "the version table is empty, or too long to check");
+        verify_report(v, NODE_L1_FAILED, "the version table is empty, or too long to check");
     for (size_t i = 0; i < listed.count; i++)
         if (listed.items[i] != versions[0])
             versions[count++] = listed.items[i];
@@ -391,7 +396,7 @@ void verify_check_verifiers(struct verifying *v)
         bool named = false;
         for (uint64_t k = 0; k < count; k++)
             named |= entries[k] == v->entries[i];
-        guests[i] = judge(v, i, named);
+        guests[i] = check_entry(v, i, named);
     }
     for (uint64_t i = 0; v->upgraded && i < count; i++)
         check_version(v, guests, versions[i], entries[i]);

@@ -44,7 +44,7 @@ static void each_factory(struct verifying *v,
 static void expect(struct verifying *v, bool good, const struct td_addr *contract, const char *text)
 {
     if (!good)
-        verify_say(v, NODE_L1_FAILED, "%s %s", verify_name(v, contract), text);
+        verify_report(v, NODE_L1_FAILED, "%s %s", verify_name(v, contract), text);
 }
 
 static bool is_clone(struct verifying *v, const struct td_addr *clone, const struct td_addr *of)
@@ -91,8 +91,8 @@ void verify_factory_code(struct verifying *v)
     if (v->by_factory)
         check_created(v);
     else if (!td_addr_eq(&code, &is->chain_code))
-        verify_say(v, NODE_L1_NOTICE, "the factory's chains run other code than this one, at %s",
-                   verify_name(v, &code));
+        verify_report(v, NODE_L1_NOTICE, "the factory's chains run other code than this one, at %s",
+                      verify_name(v, &code));
 }
 
 static void check_owners(struct verifying *v, const struct td_addr *factory)
@@ -110,9 +110,9 @@ static void check_owners(struct verifying *v, const struct td_addr *factory)
     for (size_t i = 0; i < sizeof links / sizeof links[0]; i++) {
         verify_view(v, factory, links[i].view);
         if (!td_addr_eq(&there, links[i].wanted))
-            verify_say(v, NODE_L1_FAILED, "the factory's %s is %s, and should be %s",
-                       links[i].view.function->signature, verify_name(v, &there),
-                       verify_name(v, links[i].wanted));
+            verify_report(v, NODE_L1_FAILED, "the factory's %s is %s, and should be %s",
+                          links[i].view.function->signature, verify_name(v, &there),
+                          verify_name(v, links[i].wanted));
     }
 }
 

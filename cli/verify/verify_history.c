@@ -23,10 +23,11 @@ bool verify_has_past(struct verifying *v, enum td_error err)
         return v->err == TD_OK;
     const char *check = v->check;
     v->check = "history";
-    verify_say(v, NODE_L1_NOTICE,
-               "not checked, nor who has roles in the timelock: %s\nRun `tandem l1 verify` with an "
-               "endpoint that serves old blocks and wide ranges of events",
-               err == TD_E_NOSPACE ? "the deployment is too far back" : l1_rpc_why(v->at.rpc));
+    verify_report(
+        v, NODE_L1_NOTICE,
+        "not checked, nor who has roles in the timelock: %s\nRun `tandem l1 verify` with an "
+        "endpoint that serves old blocks and wide ranges of events",
+        err == TD_E_NOSPACE ? "the deployment is too far back" : l1_rpc_why(v->at.rpc));
     v->check = check;
     v->has_history = false;
     return false;
@@ -34,7 +35,7 @@ bool verify_has_past(struct verifying *v, enum td_error err)
 
 /* The events of one kind or two, from the deployment up to block `last`. */
 static void search(struct history *h, const struct td_addr *contract, uint64_t last,
-                   enum td_error (*see)(struct node_l1_search *s, const struct l1_log *log),
+                   enum td_error (*on_event)(struct node_l1_search *s, const struct l1_log *log),
                    const struct l1_abi_entry *event, const struct l1_abi_entry *other)
 {
     struct verifying *v = h->v;
@@ -42,7 +43,7 @@ static void search(struct history *h, const struct td_addr *contract, uint64_t l
     struct node_l1_at at = v->at;
     at.head.number = last;
     h->search = (struct node_l1_search){
-        .see = see, .events = events, .since = v->first_block, .pages = v->c->pages};
+        .on_event = on_event, .events = events, .since = v->first_block, .pages = v->c->pages};
     if (v->has_history && v->err == TD_OK)
         (void)verify_has_past(v, node_l1_search_back(&at, contract, &h->search));
     h->search.events = NULL;
@@ -51,7 +52,7 @@ static void search(struct history *h, const struct td_addr *contract, uint64_t l
 /* ---- the deployment's blocks */
 
 /* A timelock's constructor makes it its own admin. */
-static enum td_error see_first_grant(struct node_l1_search *s, const struct l1_log *log)
+static enum td_error on_first_grant(struct node_l1_search *s, const struct l1_log *log)
 {
     struct verifying *v = ((struct history *)s)->v;
     struct abi_timelock_role_granted_event e;
@@ -63,7 +64,7 @@ static enum td_error see_first_grant(struct node_l1_search *s, const struct l1_l
     return TD_OK;
 }
 
-static enum td_error see_entry(struct node_l1_search *s, const struct l1_log *log)
+static enum td_error on_entry(struct node_l1_search *s, const struct l1_log *log)
 {
     struct verifying *v = ((struct history *)s)->v;
     struct abi_verifier_hub_version_added_event e;
@@ -80,14 +81,14 @@ void verify_find_history(struct verifying *v)
     verify_begin(v, "history");
     v->has_history = true;
     v->verifier_block = v->at.head.number;
-    search(&h, &v->is.timelock, v->at.head.number, see_first_grant,
-           &ABI_TIMELOCK_ROLE_GRANTED_EVENT, NULL);
+    search(&h, &v->is.timelock, v->at.head.number, on_first_grant, &ABI_TIMELOCK_ROLE_GRANTED_EVENT,
+           NULL);
     if (v->has_history && !h.search.done) {
         l1_rpc_fail(v->at.rpc, L1_CAUSE_PRUNED,
                     "the endpoint has no event of the timelock's start");
         (void)verify_has_past(v, TD_E_BUSY);
     }
-    search(&h, &v->is.verifier_hub, v->at.head.number, see_entry,
+    search(&h, &v->is.verifier_hub, v->at.head.number, on_entry,
            &ABI_VERIFIER_HUB_VERSION_ADDED_EVENT, NULL);
 }
 
@@ -113,31 +114,32 @@ static void check_grant(struct history *h, const struct td_addr *contract,
          td_addr_eq(who, &v->timelock.scheduler)))
         return;
     if (td_hash_is_zero(role) && !td_addr_eq(who, &v->is.timelock))
-        verify_say(v, NODE_L1_FAILED, "%s can grant the timelock's roles without any delay",
-                   verify_name(v, who));
+        verify_report(v, NODE_L1_FAILED, "%s can grant the timelock's roles without any delay",
+                      verify_name(v, who));
     if (td_hash_eq(role, &canceller) && !has_role(v, contract, proposer, who))
-        verify_say(v, NODE_L1_NOTICE, "%s can cancel the timelock's operations",
-                   verify_name(v, who));
+        verify_report(v, NODE_L1_NOTICE, "%s can cancel the timelock's operations",
+                      verify_name(v, who));
     if (!td_hash_eq(role, &proposer))
         return;
     h->proposers++;
     if (!td_addr_eq(contract, &v->timelock.scheduler))
-        verify_say(v, NODE_L1_FAILED,
-                   "%s can bypass the scheduler, and with it expiry and the council's approval",
-                   verify_name(v, who));
+        verify_report(v, NODE_L1_FAILED,
+                      "%s can bypass the scheduler, and with it expiry and the council's approval",
+                      verify_name(v, who));
     if (v->c->governor != NULL && !td_addr_eq(who, v->c->governor))
-        verify_say(v, NODE_L1_FAILED, "%s can schedule upgrades, and is not the governor %s",
-                   verify_name(v, who), verify_name(v, v->c->governor));
+        verify_report(v, NODE_L1_FAILED, "%s can schedule upgrades, and is not the governor %s",
+                      verify_name(v, who), verify_name(v, v->c->governor));
     else if (node_genesis_exposed_on_l1(v->c->genesis, who))
-        verify_say(v, NODE_L1_FAILED, "%s can schedule upgrades, and its key is published",
-                   verify_name(v, who));
+        verify_report(v, NODE_L1_FAILED, "%s can schedule upgrades, and its key is published",
+                      verify_name(v, who));
     else if (!v->c->genesis->development && node_l1_is_plain_key(verify_code_at(v, who)))
-        verify_say(v, NODE_L1_NOTICE,
-                   "%s can schedule upgrades, and is a plain key: its thief can be neither vetoed "
-                   "nor replaced",
-                   verify_name(v, who));
+        verify_report(
+            v, NODE_L1_NOTICE,
+            "%s can schedule upgrades, and is a plain key: its thief can be neither vetoed "
+            "nor replaced",
+            verify_name(v, who));
     else
-        verify_say(v, NODE_L1_PASSED, "%s can schedule upgrades", verify_name(v, who));
+        verify_report(v, NODE_L1_PASSED, "%s can schedule upgrades", verify_name(v, who));
 }
 
 static void check_call(struct verifying *v, struct abi_timelock_call_scheduled_event *call)
@@ -155,27 +157,27 @@ static void check_call(struct verifying *v, struct abi_timelock_call_scheduled_e
     td_hash_print(id, &call->id);
     if (!td_hash_is_zero(&is.previous_id)) {
         if (td_wei_is_zero(&call->index))
-            verify_say(v, NODE_L1_FAILED,
-                       "operation %s of the replaced scheduler is pending, and would run in an "
-                       "emergency without approval\nAnybody can cancel it: tandem l1 upgrade",
-                       id);
+            verify_report(v, NODE_L1_FAILED,
+                          "operation %s of the replaced scheduler is pending, and would run in an "
+                          "emergency without approval\nAnybody can cancel it: tandem l1 upgrade",
+                          id);
         return;
     }
     if (td_wei_is_zero(&call->index))
-        verify_say(v, NODE_L1_NOTICE,
-                   "the timelock's operation %s may change all of this in %" PRIu64 " s", id,
-                   due_s > v->at.head.time ? due_s - v->at.head.time : 0);
+        verify_report(v, NODE_L1_NOTICE,
+                      "the timelock's operation %s may change all of this in %" PRIu64 " s", id,
+                      due_s > v->at.head.time ? due_s - v->at.head.time : 0);
     const enum td_error err =
         node_l1_review_call(&v->at, v->c->contracts, &v->is.chain, call, suspect);
     if (err == TD_E_MALFORMED)
-        verify_say(v, NODE_L1_FAILED, "nothing to compare the code of operation %s with", id);
+        verify_report(v, NODE_L1_FAILED, "nothing to compare the code of operation %s with", id);
     else if (suspect[0] != '\0')
-        verify_say(v, NODE_L1_FAILED, "%s", suspect);
+        verify_report(v, NODE_L1_FAILED, "%s", suspect);
     v->err = err;
     verify_check_pending_wrap(v, call->data);
 }
 
-static enum td_error see_timelock(struct node_l1_search *s, const struct l1_log *log)
+static enum td_error on_timelock(struct node_l1_search *s, const struct l1_log *log)
 {
     struct history *h = (struct history *)s;
     struct abi_timelock_call_scheduled_event call;
@@ -208,23 +210,23 @@ static void check_council(struct verifying *v)
         for (uint32_t k = 0; k < published.count; k++)
             known = known || td_addr_eq(&member, &published.members[k]);
         if (known)
-            verify_say(v, NODE_L1_FAILED, "the key of the council's member %s is published",
-                       verify_name(v, &member));
+            verify_report(v, NODE_L1_FAILED, "the key of the council's member %s is published",
+                          verify_name(v, &member));
     }
-    verify_say(v, NODE_L1_PASSED, "%s",
-               members.count == 0 ? "there is no council" : "the council has 12 members");
+    verify_report(v, NODE_L1_PASSED, "%s",
+                  members.count == 0 ? "there is no council" : "the council has 12 members");
     if (verify_number(v, &v->is.council, abi_council_fault_since) != 0)
-        verify_say(v, NODE_L1_NOTICE,
-                   "a proven fault stands, so nine members can schedule upgrades");
+        verify_report(v, NODE_L1_NOTICE,
+                      "a proven fault stands, so nine members can schedule upgrades");
     const struct td_addr gatekeeper = verify_address(v, &v->is.registry, abi_registry_gatekeeper);
     if (!td_addr_is_zero(&gatekeeper))
         verify_view(v, &v->is.registry, abi_registry_closed(&closed));
     if (closed)
-        verify_say(v, NODE_L1_NOTICE, "the registry is closed: %s can replace all validators",
-                   verify_name(v, &gatekeeper));
+        verify_report(v, NODE_L1_NOTICE, "the registry is closed: %s can replace all validators",
+                      verify_name(v, &gatekeeper));
     else if (!td_addr_is_zero(&gatekeeper))
-        verify_say(v, NODE_L1_NOTICE, "validators join only if %s admits them",
-                   verify_name(v, &gatekeeper));
+        verify_report(v, NODE_L1_NOTICE, "validators join only if %s admits them",
+                      verify_name(v, &gatekeeper));
 }
 
 void verify_check_roles(struct verifying *v)
@@ -232,21 +234,21 @@ void verify_check_roles(struct verifying *v)
     struct history h = {.v = v};
     verify_begin(v, "roles");
     if (!has_role(v, &v->is.timelock, node_l1_role("EXECUTOR_ROLE"), &(struct td_addr){{0}}))
-        verify_say(v, NODE_L1_FAILED, "not everybody can execute the timelock's operations");
+        verify_report(v, NODE_L1_FAILED, "not everybody can execute the timelock's operations");
     if (v->c->governor != NULL &&
         !has_role(v, &v->timelock.scheduler, node_l1_role("PROPOSER_ROLE"), v->c->governor))
-        verify_say(v, NODE_L1_FAILED, "the governor %s cannot schedule upgrades",
-                   verify_name(v, v->c->governor));
-    search(&h, &v->is.timelock, v->at.head.number, see_timelock, &ABI_TIMELOCK_ROLE_GRANTED_EVENT,
+        verify_report(v, NODE_L1_FAILED, "the governor %s cannot schedule upgrades",
+                      verify_name(v, v->c->governor));
+    search(&h, &v->is.timelock, v->at.head.number, on_timelock, &ABI_TIMELOCK_ROLE_GRANTED_EVENT,
            &ABI_TIMELOCK_CALL_SCHEDULED_EVENT);
     h.grant_count = 0;
     if (node_l1_has_scheduler(&v->timelock))
-        search(&h, &v->timelock.scheduler, v->at.head.number, see_timelock,
+        search(&h, &v->timelock.scheduler, v->at.head.number, on_timelock,
                &ABI_TIMELOCK_ROLE_GRANTED_EVENT, NULL);
     else if (v->upgraded)
-        verify_say(v, NODE_L1_NOTICE, "the timelock has no scheduler: operations never expire");
+        verify_report(v, NODE_L1_NOTICE, "the timelock has no scheduler: operations never expire");
     if (v->has_history && h.proposers == 0)
-        verify_say(v, NODE_L1_NOTICE, "nobody can schedule upgrades");
+        verify_report(v, NODE_L1_NOTICE, "nobody can schedule upgrades");
     if (v->upgraded)
         check_council(v);
 }
@@ -277,7 +279,7 @@ struct implementations {
     struct td_addr first;
 };
 
-static enum td_error see_implementation(struct node_l1_search *s, const struct l1_log *log)
+static enum td_error on_implementation(struct node_l1_search *s, const struct l1_log *log)
 {
     struct implementations *seen = (struct implementations *)s;
     struct verifying *v = seen->history.v;
@@ -289,9 +291,9 @@ static enum td_error see_implementation(struct node_l1_search *s, const struct l
         seen->first = e.implementation;
     }
     if (seen->serves_chain && !is_genuine(v, seen->kind, &e.implementation))
-        verify_say(v, NODE_L1_FAILED,
-                   "from block %" PRIu64 " on, the proxy of %s ran other code, at %s", log->block,
-                   node_l1_proxied_name(seen->kind), verify_name(v, &e.implementation));
+        verify_report(
+            v, NODE_L1_FAILED, "from block %" PRIu64 " on, the proxy of %s ran other code, at %s",
+            log->block, node_l1_proxied_name(seen->kind), verify_name(v, &e.implementation));
     return TD_OK;
 }
 
@@ -301,13 +303,13 @@ struct td_addr verify_implementations(struct verifying *v, const struct td_addr 
     struct implementations seen = {
         .history.v = v, .kind = kind, .serves_chain = serves_chain, .first_block = UINT64_MAX};
     if (!td_addr_is_zero(proxy))
-        search(&seen.history, proxy, v->at.head.number, see_implementation,
+        search(&seen.history, proxy, v->at.head.number, on_implementation,
                &ABI_PROXY_UPGRADED_EVENT, NULL);
     return seen.first;
 }
 
 /* An enrolled contract can report faults, which give the council power. */
-static enum td_error see_enrolled(struct node_l1_search *s, const struct l1_log *log)
+static enum td_error on_enrolled(struct node_l1_search *s, const struct l1_log *log)
 {
     struct verifying *v = ((struct history *)s)->v;
     struct abi_message_hub_enrolled_event e;
@@ -324,10 +326,10 @@ static enum td_error see_enrolled(struct node_l1_search *s, const struct l1_log 
     const struct td_addr code = verify_proxy_slot(v, &e.chain, "implementation");
     if (!verify_is_proxy(v, &e.chain) || !td_addr_eq(&owner, &v->is.timelock) ||
         !is_genuine(v, NODE_L1_CHAIN, &code))
-        verify_say(v, NODE_L1_FAILED,
-                   "%s is enrolled as chain %" PRIu64
-                   " with other code or owners, and can report false faults",
-                   verify_name(v, &e.chain), e.chain_id);
+        verify_report(v, NODE_L1_FAILED,
+                      "%s is enrolled as chain %" PRIu64
+                      " with other code or owners, and can report false faults",
+                      verify_name(v, &e.chain), e.chain_id);
     return TD_OK;
 }
 
@@ -336,7 +338,7 @@ struct start {
     uint64_t block, index; /* of the event that opened epoch 0 */
 };
 
-static enum td_error see_start(struct node_l1_search *s, const struct l1_log *log)
+static enum td_error on_start(struct node_l1_search *s, const struct l1_log *log)
 {
     struct start *start = (struct start *)s;
     struct abi_chain_epoch_opened_event e;
@@ -348,7 +350,7 @@ static enum td_error see_start(struct node_l1_search *s, const struct l1_log *lo
     return TD_OK;
 }
 
-static enum td_error see_stake(struct node_l1_search *s, const struct l1_log *log)
+static enum td_error on_stake(struct node_l1_search *s, const struct l1_log *log)
 {
     struct start *start = (struct start *)s;
     struct abi_registry_staked_event e;
@@ -367,16 +369,16 @@ static void check_founding_stake(struct verifying *v)
     struct start start = {.history.v = v};
     struct td_wei unit, limit;
     uint64_t weight = 0;
-    search(&start.history, &v->is.chain, v->at.head.number, see_start,
-           &ABI_CHAIN_EPOCH_OPENED_EVENT, NULL);
-    search(&start.history, registry, start.block, see_stake, &ABI_REGISTRY_STAKED_EVENT, NULL);
+    search(&start.history, &v->is.chain, v->at.head.number, on_start, &ABI_CHAIN_EPOCH_OPENED_EVENT,
+           NULL);
+    search(&start.history, registry, start.block, on_stake, &ABI_REGISTRY_STAKED_EVENT, NULL);
     verify_view(v, registry, abi_registry_stake_unit(&unit));
     for (uint32_t i = 0; i < set->count; i++)
         weight += set->v[i].stake;
     if (v->has_history && (td_wei_mul_u64(&limit, &unit, weight + 1u, 0) != TD_OK ||
                            td_wei_cmp(&start.history.staked, &limit) >= 0))
-        verify_say(v, NODE_L1_FAILED,
-                   "before the start, more was staked than the genesis file's validators weigh");
+        verify_report(v, NODE_L1_FAILED,
+                      "before the start, more was staked than the genesis file's validators weigh");
 }
 
 void verify_check_history(struct verifying *v)
@@ -387,7 +389,7 @@ void verify_check_history(struct verifying *v)
     verify_check_origins(v);
     check_founding_stake(v);
     if (!td_addr_is_zero(&v->is.scheduler))
-        search(&(struct history){.v = v}, &v->is.message_hub, v->at.head.number, see_enrolled,
+        search(&(struct history){.v = v}, &v->is.message_hub, v->at.head.number, on_enrolled,
                &ABI_MESSAGE_HUB_ENROLLED_EVENT, NULL);
     verify_pass(v, "the release's constructors created the contracts, from block %" PRIu64 " on",
                 v->first_block);

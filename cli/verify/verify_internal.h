@@ -48,8 +48,8 @@ struct verifying {
 /* ---- reporting */
 
 void verify_begin(struct verifying *v, const char *check);
-__attribute__((format(printf, 3, 4))) void verify_say(struct verifying *v, enum node_l1_verdict is,
-                                                      const char *format, ...);
+__attribute__((format(printf, 3, 4))) void
+verify_report(struct verifying *v, enum node_l1_verdict is, const char *format, ...);
 /* Reported only if the check had no finding. */
 __attribute__((format(printf, 2, 3))) void verify_pass(struct verifying *v, const char *format,
                                                        ...);
@@ -81,7 +81,7 @@ struct node_l1_code verify_identify(struct verifying *v, const struct td_addr *c
 /* Whether any has. */
 bool verify_is(struct verifying *v, const struct td_addr *contract, const char *name);
 /* The failure for a contract that has no release's code. */
-void verify_say_unknown(struct verifying *v, const struct td_addr *contract, const char *name);
+void verify_report_unknown(struct verifying *v, const struct td_addr *contract, const char *name);
 /* Whether `getter` names the first contract that `parent` has created, and that is a NAME. */
 bool verify_has_child(struct verifying *v, const struct td_addr *parent,
                       struct l1_view (*getter)(struct td_addr *out), const char *name);

@@ -26,7 +26,7 @@ struct origins {
 static void note(struct verifying *v, enum td_error err, const char *name)
 {
     if (err == TD_E_MALFORMED)
-        verify_say(v, NODE_L1_FAILED, "nothing to compare the creation of %s with", name);
+        verify_report(v, NODE_L1_FAILED, "nothing to compare the creation of %s with", name);
     v->err = err;
 }
 
@@ -105,7 +105,7 @@ static void want_verifiers(struct origins *o)
         .genesis = v->c->genesis, .contracts = v->c->contracts, .key = v->c->keys->encoded};
     char text[NODE_L1_PLAN_TEXT_BYTES];
     if (v->err == TD_OK && node_l1_plan_verifier(&o->verifier, &in, text) != TD_OK) {
-        verify_say(v, NODE_L1_FAILED, "nothing to compare with: %s", text);
+        verify_report(v, NODE_L1_FAILED, "nothing to compare with: %s", text);
         v->err = TD_E_MALFORMED;
     }
     for (uint32_t i = 0; i < v->entry_count; i++)
@@ -134,7 +134,7 @@ static void want_all(struct origins *o)
     want_verifiers(o);
 }
 
-static void see_creation(void *ctx, const struct l1_creation *c)
+static void on_creation(void *ctx, const struct l1_creation *c)
 {
     struct origins *o = ctx;
     struct verifying *v = o->v;
@@ -152,10 +152,11 @@ static void see_creation(void *ctx, const struct l1_creation *c)
                                       &genuine),
              name);
         if (!genuine)
-            verify_say(v, NODE_L1_FAILED,
-                       "%s at %s was created by another constructor, which may have left anything "
-                       "in its storage",
-                       name, verify_name(v, &created));
+            verify_report(
+                v, NODE_L1_FAILED,
+                "%s at %s was created by another constructor, which may have left anything "
+                "in its storage",
+                name, verify_name(v, &created));
     }
 }
 
@@ -168,7 +169,7 @@ static void check_creations(struct origins *o)
         const uint64_t block = i % 2u == 0 ? v->first_block + i / 2u : v->verifier_block - i / 2u;
         if (!verify_has_past(v, i == CREATION_BLOCKS_MAX
                                     ? TD_E_NOSPACE
-                                    : l1_rpc_creations(v->at.rpc, block, see_creation, o)))
+                                    : l1_rpc_creations(v->at.rpc, block, on_creation, o)))
             return;
         /* Then the timelock's first event was imitated, to hide those before it. */
         if (!o->contracts[0].seen)
@@ -176,10 +177,10 @@ static void check_creations(struct origins *o)
     }
     for (uint32_t i = 0; i < o->count; i++)
         if (!o->contracts[i].seen)
-            verify_say(v, NODE_L1_FAILED,
-                       "%s at %s was not created by `tandem l1 deploy` or `upgrade`, so its "
-                       "constructor may have left anything in its storage",
-                       o->contracts[i].name, verify_name(v, &o->contracts[i].address));
+            verify_report(v, NODE_L1_FAILED,
+                          "%s at %s was not created by `tandem l1 deploy` or `upgrade`, so its "
+                          "constructor may have left anything in its storage",
+                          o->contracts[i].name, verify_name(v, &o->contracts[i].address));
 }
 
 void verify_check_origins(struct verifying *v)

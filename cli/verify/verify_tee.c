@@ -33,18 +33,18 @@ void verify_check_data(struct verifying *v)
     for (uint32_t i = 0; i < c.count && !v->c->genesis->development; i++)
         if (node_l1_committee_index(&published, &c.members[i]) < published.count ||
             node_genesis_exposed_on_l1(v->c->genesis, &c.members[i]))
-            verify_say(v, NODE_L1_FAILED, "the key of committee member %s is published",
-                       verify_name(v, &c.members[i]));
+            verify_report(v, NODE_L1_FAILED, "the key of committee member %s is published",
+                          verify_name(v, &c.members[i]));
     if (c.volition)
-        verify_say(v, NODE_L1_NOTICE,
-                   "a rollup with volition: %" PRIu32 " of %" PRIu32
-                   " committee members sign for off-chain storage, which has no forced exit",
-                   node_l1_committee_quorum(&c), c.count);
+        verify_report(v, NODE_L1_NOTICE,
+                      "a rollup with volition: %" PRIu32 " of %" PRIu32
+                      " committee members sign for off-chain storage, which has no forced exit",
+                      node_l1_committee_quorum(&c), c.count);
     if (v->validium)
-        verify_say(v, NODE_L1_NOTICE,
-                   "a validium: %" PRIu32 " of %" PRIu32 " committee members sign in place of "
-                   "publication; together with the validators they can freeze all funds",
-                   node_l1_committee_quorum(&c), c.count);
+        verify_report(v, NODE_L1_NOTICE,
+                      "a validium: %" PRIu32 " of %" PRIu32 " committee members sign in place of "
+                      "publication; together with the validators they can freeze all funds",
+                      node_l1_committee_quorum(&c), c.count);
     verify_pass(v, "a rollup: each batch's data is on L1");
 }
 
@@ -53,11 +53,11 @@ static void note_platform(struct verifying *v, struct platforms *seen, uint64_t 
 {
     for (uint32_t i = 0; i < seen->count; i++)
         if (td_hash_eq(&seen->items[i].id, id))
-            verify_say(v, NODE_L1_FAILED,
-                       "admissions %" PRIu64 " and %" PRIu64
-                       " are keys of one platform, before and after a microcode update\n"
-                       "End the older key: tandem gov schedule tee-revoke NUMBER",
-                       seen->items[i].number, number);
+            verify_report(v, NODE_L1_FAILED,
+                          "admissions %" PRIu64 " and %" PRIu64
+                          " are keys of one platform, before and after a microcode update\n"
+                          "End the older key: tandem gov schedule tee-revoke NUMBER",
+                          seen->items[i].number, number);
     if (seen->count < sizeof seen->items / sizeof seen->items[0]) {
         seen->items[seen->count].number = number;
         seen->items[seen->count++].id = *id;
@@ -85,7 +85,7 @@ static bool find_certificate(struct verifying *v, struct platforms *seen,
                 : node_quote_platform(&platform, td_bytes_of(file, len), time(NULL), wrong);
         free(file);
         if (err == TD_E_MALFORMED) {
-            verify_say(v, NODE_L1_FAILED, "tee.quotes: %.200s: %s", path, wrong);
+            verify_report(v, NODE_L1_FAILED, "tee.quotes: %.200s: %s", path, wrong);
         } else if (memcmp(platform.key.xy, a->xy, sizeof a->xy) == 0) {
             if (err == TD_OK) {
                 note_platform(v, seen, a->number, &platform.id);
@@ -96,8 +96,8 @@ static bool find_certificate(struct verifying *v, struct platforms *seen,
         }
     }
     if (named)
-        verify_say(v, NODE_L1_FAILED, "platform %" PRIu64 " is not certified by Intel's root: %s",
-                   a->number, why);
+        verify_report(v, NODE_L1_FAILED,
+                      "platform %" PRIu64 " is not certified by Intel's root: %s", a->number, why);
     return named;
 }
 
@@ -106,15 +106,16 @@ static void check_platform(struct verifying *v, struct platforms *seen,
 {
     struct node_p256_key software;
     if (node_quote_software_key(&software) && memcmp(software.xy, a->xy, sizeof a->xy) == 0)
-        verify_say(v, v->c->genesis->development ? NODE_L1_NOTICE : NODE_L1_FAILED,
-                   "platform %" PRIu64 " is the software key, with which anybody can attest; it is "
-                   "for development chains only",
-                   a->number);
+        verify_report(v, v->c->genesis->development ? NODE_L1_NOTICE : NODE_L1_FAILED,
+                      "platform %" PRIu64
+                      " is the software key, with which anybody can attest; it is "
+                      "for development chains only",
+                      a->number);
     else if (!find_certificate(v, seen, a))
-        verify_say(v, required ? NODE_L1_FAILED : NODE_L1_NOTICE,
-                   "there is no certificate of platform %" PRIu64
-                   "\nGet a quote from its operator, and add --tee.quotes FILE",
-                   a->number);
+        verify_report(v, required ? NODE_L1_FAILED : NODE_L1_NOTICE,
+                      "there is no certificate of platform %" PRIu64
+                      "\nGet a quote from its operator, and add --tee.quotes FILE",
+                      a->number);
 }
 
 /* Their flags count until they are set anew. */
@@ -124,7 +125,7 @@ static void check_replaced_factors(struct verifying *v, const struct td_addr *fa
     verify_lineage(v, factor, &factors);
     for (uint32_t i = 1; i < factors.count; i++)
         if (!verify_is(v, &factors.items[i], "TeeFactor"))
-            verify_say_unknown(v, &factors.items[i], "TeeFactor");
+            verify_report_unknown(v, &factors.items[i], "TeeFactor");
 }
 
 void verify_check_tee(struct verifying *v)
@@ -144,9 +145,9 @@ void verify_check_tee(struct verifying *v)
     const enum node_l1_release release = verify_identify(v, &factor, "TeeFactor").release;
     if (!node_l1_is_release(release) || !td_addr_eq(&governor, &v->is.timelock) ||
         !td_addr_eq(&council, &v->is.council)) {
-        verify_say(v, NODE_L1_FAILED,
-                   "%s is not this release's TeeFactor under the chain's timelock and council",
-                   verify_name(v, &factor));
+        verify_report(v, NODE_L1_FAILED,
+                      "%s is not this release's TeeFactor under the chain's timelock and council",
+                      verify_name(v, &factor));
         return;
     }
     check_replaced_factors(v, &factor);

@@ -15,16 +15,17 @@ static void check_key(struct verifying *v, uint64_t entry, const struct node_l1_
     const char *name = code->wrap.development ? "development" : v->c->setup;
     if (node_setup_need(&setup, v->c->cli, name, false, text) != TD_OK ||
         node_setup_key(&key, &setup, stderr, text) != TD_OK) {
-        verify_say(v, listed ? NODE_L1_FAILED : NODE_L1_NOTICE,
-                   "the wrap key of entry %" PRIu64 " is not checked: %s", entry, text);
+        verify_report(v, listed ? NODE_L1_FAILED : NODE_L1_NOTICE,
+                      "the wrap key of entry %" PRIu64 " is not checked: %s", entry, text);
         return;
     }
     plonk_key_hash(&own, &key);
     if (!td_hash_eq(&own, &code->wrap.key_hash))
-        verify_say(v, NODE_L1_FAILED,
-                   "entry %" PRIu64 " has another wrap key than this program and set-up give, and "
-                   "may accept any certified batch",
-                   entry);
+        verify_report(v, NODE_L1_FAILED,
+                      "entry %" PRIu64
+                      " has another wrap key than this program and set-up give, and "
+                      "may accept any certified batch",
+                      entry);
 }
 
 void verify_check_wrap(struct verifying *v, uint64_t entry, const struct node_l1_code *code,
@@ -32,13 +33,13 @@ void verify_check_wrap(struct verifying *v, uint64_t entry, const struct node_l1
 {
     bool strict = false, has_precompiles = true;
     if (code->wrap.development && !v->c->genesis->development)
-        verify_say(v, NODE_L1_FAILED,
-                   "entry %" PRIu64 " has the development set-up, whose wraps anybody can forge",
-                   entry);
+        verify_report(v, NODE_L1_FAILED,
+                      "entry %" PRIu64 " has the development set-up, whose wraps anybody can forge",
+                      entry);
     if (!td_addr_eq(&code->wrap.message_hub, &v->is.message_hub) ||
         !td_addr_eq(&code->wrap.verifier_hub, &v->is.verifier_hub))
-        verify_say(v, NODE_L1_FAILED,
-                   "entry %" PRIu64 " has the verifier of another deployment's wraps", entry);
+        verify_report(v, NODE_L1_FAILED,
+                      "entry %" PRIu64 " has the verifier of another deployment's wraps", entry);
     check_key(v, entry, code, listed);
     if (!listed)
         return;
@@ -46,13 +47,13 @@ void verify_check_wrap(struct verifying *v, uint64_t entry, const struct node_l1
     if (v->err == TD_OK)
         v->err = node_l1_has_pairing(&v->at, &has_precompiles);
     if (strict || !has_precompiles)
-        verify_say(v, NODE_L1_FAILED, "entry %" PRIu64 " can take no wrap, because %s", entry,
-                   strict ? "the council is strict" : "L1 lacks the precompiles of EIP-2537");
+        verify_report(v, NODE_L1_FAILED, "entry %" PRIu64 " can take no wrap, because %s", entry,
+                      strict ? "the council is strict" : "L1 lacks the precompiles of EIP-2537");
     else
-        verify_say(v, NODE_L1_NOTICE,
-                   "entry %" PRIu64 " takes pairing proofs of certified batches: %s", entry,
-                   code->wrap.development ? "anybody can forge them, with the development set-up"
-                                          : "about 115 bits, unproven, with a trusted set-up");
+        verify_report(v, NODE_L1_NOTICE,
+                      "entry %" PRIu64 " takes pairing proofs of certified batches: %s", entry,
+                      code->wrap.development ? "anybody can forge them, with the development set-up"
+                                             : "about 115 bits, unproven, with a trusted set-up");
 }
 
 void verify_check_pending_wrap(struct verifying *v, struct td_bytes call)

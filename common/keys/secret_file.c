@@ -45,7 +45,7 @@ static void forget_pipes(void)
     td_secret_wipe(kept.pipe, sizeof kept.pipe);
 }
 
-static bool recall(char *out, size_t *len, const struct stat *st)
+static bool cache_get(char *out, size_t *len, const struct stat *st)
 {
     bool found = false;
     pthread_mutex_lock(&kept.lock);
@@ -165,7 +165,7 @@ enum td_error node_keystore_read(char out[NODE_KEYSTORE_BYTES_MAX], size_t *len,
     else if (!standard)
         err = check_access(path, &st, error);
     const bool once = err == TD_OK && (standard || S_ISFIFO(st.st_mode)) && !isatty(fd);
-    if (err == TD_OK && !(once && recall(out, len, &st))) {
+    if (err == TD_OK && !(once && cache_get(out, len, &st))) {
         err = read_all(fd, out, len, error);
         if (err == TD_OK && once)
             keep(out, *len, &st);

@@ -202,7 +202,7 @@ static enum td_error read_public_key(struct node_token *t)
     return t->has_pub ? TD_OK : fail(t, TD_E_MALFORMED, "the token's public key is malformed");
 }
 
-static enum td_error look(struct node_token *t)
+static enum td_error read_token(struct node_token *t)
 {
     enum td_error err = open_session(t);
     if (err == TD_OK)
@@ -354,7 +354,7 @@ static struct node_token *token_of(const char *uri)
     return t;
 }
 
-static enum td_error parse_and_look(struct node_token *t)
+static enum td_error parse_and_read(struct node_token *t)
 {
     p11_kit_be_quiet();
     const int parsed = p11_kit_uri_parse(t->text, P11_KIT_URI_FOR_ANY, t->uri);
@@ -365,7 +365,7 @@ static enum td_error parse_and_look(struct node_token *t)
                     "the URI has an unknown attribute; use token, object and id");
     if (p11_kit_uri_get_pin_value(t->uri) != NULL || p11_kit_uri_get_pin_source(t->uri) != NULL)
         return fail(t, TD_E_MALFORMED, "the PIN belongs in the password file, and not in the URI");
-    return look(t);
+    return read_token(t);
 }
 
 enum td_error node_token_find(struct node_token **out, const char *uri)
@@ -373,7 +373,7 @@ enum td_error node_token_find(struct node_token **out, const char *uri)
     struct node_token *t = *out = token_of(uri);
     if (!begin_use(t))
         return TD_E_BUSY;
-    const enum td_error err = t->has_pub ? TD_OK : run(t, parse_and_look);
+    const enum td_error err = t->has_pub ? TD_OK : run(t, parse_and_read);
     pthread_mutex_unlock(&t->lock);
     return err;
 }

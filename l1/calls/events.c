@@ -17,7 +17,7 @@ enum td_error node_l1_search_back(const struct node_l1_at *at, const struct td_a
             return TD_E_NOSPACE;
         err = l1_scan_page(&scan, true, &events);
         while (err == TD_OK && l1_logs_next(&events, &log))
-            err = s->see(s, &log);
+            err = s->on_event(s, &log);
         l1_logs_free(&events);
     }
     return err;

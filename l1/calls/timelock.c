@@ -134,7 +134,7 @@ struct grant_search {
     struct node_l1_grants found;
 };
 
-static enum td_error see_grant(struct node_l1_search *s, const struct l1_log *log)
+static enum td_error on_grant(struct node_l1_search *s, const struct l1_log *log)
 {
     struct grant_search *g = (struct grant_search *)s;
     struct node_l1_grants *f = &g->found;
@@ -169,7 +169,7 @@ enum td_error node_l1_read_grants(const struct node_l1_at *at, const struct node
 {
     static const struct l1_abi_entry *const EVENTS[] = {&ABI_TIMELOCK_ROLE_GRANTED_EVENT, NULL};
     struct grant_search g = {
-        .search = {.see = see_grant, .events = EVENTS}, .at = at, .timelock = t->address};
+        .search = {.on_event = on_grant, .events = EVENTS}, .at = at, .timelock = t->address};
     const enum td_error err = node_l1_search_back(at, &t->scheduler, &g.search);
     if (err != TD_OK || !g.search.done)
         return err != TD_OK ? err : TD_E_BUSY;

@@ -187,8 +187,8 @@ static enum td_error ask_state(const struct node_l1_at *at, const struct node_ge
     "with another one"
 
 /* What only another genesis file mends. */
-static const char *misfit(const struct node_genesis *g, const struct node_l1_addresses *is,
-                          const struct answers *a)
+static const char *genesis_mismatch(const struct node_genesis *g,
+                                    const struct node_l1_addresses *is, const struct answers *a)
 {
     const bool created = td_addr_eq(&a->enrolled, &is->chain);
     struct node_l1_delays delays;
@@ -231,7 +231,7 @@ static enum td_error ask_stage(const struct node_l1_at *at, const struct node_l1
     return err == TD_OK ? TD_OK : TD_E_IO;
 }
 
-static enum td_error say(char text[NODE_L1_PLAN_TEXT_BYTES], enum td_error err, const char *why)
+static enum td_error explain(char text[NODE_L1_PLAN_TEXT_BYTES], enum td_error err, const char *why)
 {
     snprintf(text, NODE_L1_PLAN_TEXT_BYTES, "%s", why);
     return err;
@@ -269,9 +269,10 @@ static enum td_error ask_factory(struct node_l1_at *at, const struct node_genesi
     if (err == TD_OK)
         err = ask_state(at, g, is, a);
     if (err == TD_E_NOTFOUND)
-        return say(text, err,
-                   "l1.factory is no chain factory on this L1\n`tandem l1 verify` of a chain of "
-                   "the deployment prints its address");
+        return explain(
+            text, err,
+            "l1.factory is no chain factory on this L1\n`tandem l1 verify` of a chain of "
+            "the deployment prints its address");
     if (err != TD_OK)
         return TD_E_IO;
     struct td_addr present = g->factory;
@@ -285,8 +286,8 @@ static enum td_error ask_factory(struct node_l1_at *at, const struct node_genesi
                  successor);
         return TD_E_RANGE;
     }
-    const char *why = misfit(g, is, a);
-    return why == NULL ? TD_OK : say(text, TD_E_RANGE, why);
+    const char *why = genesis_mismatch(g, is, a);
+    return why == NULL ? TD_OK : explain(text, TD_E_RANGE, why);
 }
 
 enum td_error node_l1_factory_ask_draft(struct l1_rpc *rpc, const struct node_genesis *g,
@@ -302,7 +303,7 @@ enum td_error node_l1_factory_ask_draft(struct l1_rpc *rpc, const struct node_ge
     /* The deployer's own chain can take a new file until it is started. */
     if (node_l1_view(&at, &g->contract, abi_chain_epochs(&epochs)) != TD_OK)
         return TD_E_IO;
-    return epochs == 0 ? TD_OK : say(text, TD_E_RANGE, ID_TAKEN);
+    return epochs == 0 ? TD_OK : explain(text, TD_E_RANGE, ID_TAKEN);
 }
 
 /* Creating a chain fixes its registry, so a later run must not ask for another. */
@@ -318,9 +319,9 @@ static enum td_error check_registry(const struct node_l1_at *at, const struct no
         return TD_E_IO;
     if (td_addr_eq(&gatekeeper, &wanted) && td_wei_cmp(&unit, &in->stake_unit) == 0)
         return TD_OK;
-    return say(text, TD_E_RANGE,
-               "an earlier run has created the chain with another --admission or --stake-unit\n"
-               "Repeat the options of that run, or take another chain id");
+    return explain(text, TD_E_RANGE,
+                   "an earlier run has created the chain with another --admission or --stake-unit\n"
+                   "Repeat the options of that run, or take another chain id");
 }
 
 enum td_error node_l1_factory_ask(struct node_l1_addresses *out, enum node_l1_chain_stage *stage,
@@ -335,7 +336,7 @@ enum td_error node_l1_factory_ask(struct node_l1_addresses *out, enum node_l1_ch
         return err;
     const char *why = obstacle(in, at.head.time);
     if (why != NULL)
-        return say(text, TD_E_RANGE, why);
+        return explain(text, TD_E_RANGE, why);
     err = node_l1_view(&at, &out->factory, abi_factory_previous(&out->previous_factory));
     in->factory_lacks_capacity = err == TD_E_NOTFOUND;
     if (err != TD_OK && !in->factory_lacks_capacity)
@@ -346,7 +347,8 @@ enum td_error node_l1_factory_ask(struct node_l1_addresses *out, enum node_l1_ch
     }
     return td_addr_eq(&a.hub_owner, &in->genesis->factory)
                ? TD_OK
-               : say(text, TD_E_NOTFOUND,
+               : explain(
+                     text, TD_E_NOTFOUND,
                      "the factory does not own the message hub, so it creates no chains\nAsk the "
                      "deployment's governor; the upgrade that brings it may still wait in the "
                      "timelock");

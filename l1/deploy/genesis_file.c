@@ -162,7 +162,7 @@ static enum td_error fetch(struct fetching *f, struct node_genesis *out)
 {
     struct td_addr council;
     uint64_t count = 0;
-    enum td_error trouble = TD_E_NOTFOUND;
+    enum td_error problem = TD_E_NOTFOUND;
     enum td_error err = node_l1_view(f->at, &f->chain, abi_chain_council(&council));
     if (err == TD_OK)
         err = node_l1_view(f->at, &council, abi_council_genesis_files(&f->files));
@@ -175,9 +175,9 @@ static enum td_error fetch(struct fetching *f, struct node_genesis *out)
         const enum td_error tried = fetch_file(f, out, file);
         if (tried == TD_OK || tried == TD_E_CANCELLED)
             return tried;
-        trouble = tried == TD_E_MALFORMED ? trouble : tried;
+        problem = tried == TD_E_MALFORMED ? problem : tried;
     }
-    return err == TD_OK ? trouble : err;
+    return err == TD_OK ? problem : err;
 }
 
 enum td_error node_l1_genesis_fetch(struct node_genesis *out, const struct node_l1_at *at,

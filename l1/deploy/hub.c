@@ -7,7 +7,7 @@
 #include "l1/calls/events.h"
 #include "l1/deploy/factory.h"
 
-enum td_error node_l1_judge_entry(const struct node_l1_at *at, const struct node_l1_program *entry,
+enum td_error node_l1_check_entry(const struct node_l1_at *at, const struct node_l1_program *entry,
                                   const struct node_l1_keys *own, enum node_l1_verifier *out)
 {
     struct td_hash key_hash;
@@ -38,7 +38,7 @@ struct commit_search {
     uint64_t version;
 };
 
-static enum td_error see_commit(struct node_l1_search *s, const struct l1_log *log)
+static enum td_error on_commit(struct node_l1_search *s, const struct l1_log *log)
 {
     struct commit_search *c = (struct commit_search *)s;
     struct abi_chain_committed_event e;
@@ -53,7 +53,7 @@ enum td_error node_l1_read_final_version(const struct node_l1_at *at, const stru
                                          uint64_t *out)
 {
     static const struct l1_abi_entry *const EVENTS[] = {&ABI_CHAIN_COMMITTED_EVENT, NULL};
-    struct commit_search c = {.search = {.see = see_commit, .events = EVENTS}};
+    struct commit_search c = {.search = {.on_event = on_commit, .events = EVENTS}};
     struct abi_status status;
     *out = 0;
     enum td_error err = node_l1_read_status(at, chain, &status);
@@ -69,12 +69,12 @@ enum td_error node_l1_read_final_version(const struct node_l1_at *at, const stru
 
 struct enrollments {
     struct node_l1_search search;
-    enum td_error (*see)(void *ctx, const struct td_addr *chain);
+    enum td_error (*on_event)(void *ctx, const struct td_addr *chain);
     void *ctx;
     uint64_t first_block;
 };
 
-static enum td_error see_enrollment(struct node_l1_search *s, const struct l1_log *log)
+static enum td_error on_enrollment(struct node_l1_search *s, const struct l1_log *log)
 {
     struct enrollments *e = (struct enrollments *)s;
     struct abi_message_hub_ownership_transferred_event owned;
@@ -85,17 +85,18 @@ static enum td_error see_enrollment(struct node_l1_search *s, const struct l1_lo
         e->first_block = log->block;
         s->done = true;
     }
-    return abi_message_hub_enrolled_event(&enrolled, log) ? e->see(e->ctx, &enrolled.chain) : TD_OK;
+    return abi_message_hub_enrolled_event(&enrolled, log) ? e->on_event(e->ctx, &enrolled.chain)
+                                                          : TD_OK;
 }
 
 enum td_error node_l1_each_chain(const struct node_l1_at *at, const struct td_addr *message_hub,
-                                 enum td_error (*see)(void *ctx, const struct td_addr *chain),
+                                 enum td_error (*on_event)(void *ctx, const struct td_addr *chain),
                                  void *ctx, uint64_t *first_block)
 {
     static const struct l1_abi_entry *const EVENTS[] = {
         &ABI_MESSAGE_HUB_ENROLLED_EVENT, &ABI_MESSAGE_HUB_OWNERSHIP_TRANSFERRED_EVENT, NULL};
     struct enrollments e = {
-        .search = {.see = see_enrollment, .events = EVENTS}, .see = see, .ctx = ctx};
+        .search = {.on_event = on_enrollment, .events = EVENTS}, .on_event = on_event, .ctx = ctx};
     const enum td_error err = search_back(at, message_hub, &e.search);
     *first_block = e.first_block;
     return err;

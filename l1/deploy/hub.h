@@ -17,7 +17,7 @@ struct node_l1_keys {
 };
 
 /* What `entry`, as read at `at`, is to the holder of `own`; never NODE_L1_VERIFIER_UNKNOWN. */
-TD_MUST_CHECK enum td_error node_l1_judge_entry(const struct node_l1_at *at,
+TD_MUST_CHECK enum td_error node_l1_check_entry(const struct node_l1_at *at,
                                                 const struct node_l1_program *entry,
                                                 const struct node_l1_keys *own,
                                                 enum node_l1_verifier *out);
@@ -29,11 +29,11 @@ TD_MUST_CHECK enum td_error node_l1_judge_entry(const struct node_l1_at *at,
 TD_MUST_CHECK enum td_error node_l1_read_final_version(const struct node_l1_at *at,
                                                        const struct td_addr *chain, uint64_t *out);
 
-/* Call `see` for each chain that the message hub has enrolled, in no fixed order, until it fails.
- * *first_block: where the hub was created. */
+/* Call `on_event` for each chain that the message hub has enrolled, in no fixed order, until it
+ * fails. *first_block: where the hub was created. */
 TD_MUST_CHECK enum td_error
 node_l1_each_chain(const struct node_l1_at *at, const struct td_addr *message_hub,
-                   enum td_error (*see)(void *ctx, const struct td_addr *chain), void *ctx,
+                   enum td_error (*on_event)(void *ctx, const struct td_addr *chain), void *ctx,
                    uint64_t *first_block);
 
 /* A chain on the hub of `chain`, that one included, which as of `final` has not finalized a batch

@@ -156,7 +156,7 @@ static bool installs(const struct node_l1_operation *call, const struct node_l1_
 }
 
 /* An operation's events follow one another, and its id vouches for what is read from them. */
-static enum td_error see_call(struct node_l1_search *s, const struct l1_log *log)
+static enum td_error on_call(struct node_l1_search *s, const struct l1_log *log)
 {
     struct finding *f = (struct finding *)s;
     struct abi_timelock_call_scheduled_event e;
@@ -193,7 +193,7 @@ enum td_error node_l1_migration_find(struct node_l1_migration *m, uint64_t *due_
                                      const struct node_l1_timelock *timelock, uint64_t since)
 {
     static const struct l1_abi_entry *const EVENTS[] = {&ABI_TIMELOCK_CALL_SCHEDULED_EVENT, NULL};
-    struct finding f = {.search = {.see = see_call, .events = EVENTS, .since = since},
+    struct finding f = {.search = {.on_event = on_call, .events = EVENTS, .since = since},
                         .at = at,
                         .to = to,
                         .found = m,

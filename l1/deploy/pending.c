@@ -302,7 +302,7 @@ struct pending {
     struct node_l1_timelock timelock;
 };
 
-static enum td_error see(struct node_l1_search *s, const struct l1_log *log)
+static enum td_error on_event(struct node_l1_search *s, const struct l1_log *log)
 {
     struct pending *p = (struct pending *)s;
     struct abi_timelock_call_scheduled_event call;
@@ -319,7 +319,7 @@ enum td_error node_l1_each_pending(const struct node_l1_at *at, const struct td_
 {
     static const struct l1_abi_entry *const EVENTS[] = {&ABI_TIMELOCK_CALL_SCHEDULED_EVENT,
                                                         &ABI_TIMELOCK_ROLE_GRANTED_EVENT, NULL};
-    struct pending p = {.search = {.see = see, .events = EVENTS, .pages = pages},
+    struct pending p = {.search = {.on_event = on_event, .events = EVENTS, .pages = pages},
                         .at = at,
                         .visit = visit,
                         .ctx = ctx};
@@ -400,7 +400,7 @@ static enum td_error is_at_stake(const struct replacement *r, const struct td_ad
 }
 
 /* One that is held back must not hide another that is not. */
-static enum td_error see_conflict(void *ctx, const struct abi_timelock_call_scheduled_event *call)
+static enum td_error on_conflict(void *ctx, const struct abi_timelock_call_scheduled_event *call)
 {
     struct replacement *r = ctx;
     bool found, held = false;
@@ -432,14 +432,14 @@ enum td_error node_l1_review_against_upgrade(const struct node_l1_at *at,
         possible = td_addr_is_zero(&code);
     }
     if (err == TD_OK && possible)
-        err = node_l1_each_pending(at, chain, 0, see_conflict, &r);
+        err = node_l1_each_pending(at, chain, 0, on_conflict, &r);
     *out = r.conflict;
     *upgrade = r.upgrade;
     return err == TD_E_EXISTS ? TD_OK : err;
 }
 
 /* Here too, one that is held back must not hide another. */
-static enum td_error see_excluded(void *ctx, const struct abi_timelock_call_scheduled_event *call)
+static enum td_error on_excluded(void *ctx, const struct abi_timelock_call_scheduled_event *call)
 {
     struct replacement *r = ctx;
     const bool own = td_hash_eq(&call->id, &r->upgrade);
@@ -462,7 +462,7 @@ enum td_error node_l1_find_excluded(const struct node_l1_at *at, const struct td
     struct replacement r = {.at = at, .upgrade = *id};
     enum td_error err = read_replacement(&r, chain);
     if (err == TD_OK)
-        err = node_l1_each_pending(at, chain, 0, see_excluded, &r);
+        err = node_l1_each_pending(at, chain, 0, on_excluded, &r);
     *out = r.conflict == NODE_L1_EXCLUDED ? r.other : (struct node_l1_excluded){.held_back = false};
     return err;
 }

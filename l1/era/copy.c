@@ -109,7 +109,7 @@ static enum td_error from_source(const struct node_era_copy *c, struct store_err
     return err == TD_OK || err == TD_E_NOTFOUND ? keep_target(&kept, c, error) : err;
 }
 
-static bool goes_on(void *ctx, const struct node_rebuild_progress *p)
+static bool on_progress(void *ctx, const struct node_rebuild_progress *p)
 {
     const struct node_era_copy *c = ctx;
     (void)p;
@@ -175,7 +175,7 @@ static enum td_error from_l1(const struct node_era_copy *c, struct store_error *
                .off_unasked = c->without_members},
         .chunks = own,
         .without_off_chain = c->without_off_chain,
-        .progress = goes_on,
+        .progress = on_progress,
         .ctx = (void *)(uintptr_t)c};
     err = node_rebuild(&options, &result);
     /* A node that has the tree asks only for commits that the first pass needed too, and should not

@@ -22,8 +22,8 @@ static void tip_init(struct node_era_tip *out, const struct node_genesis *g)
         (struct node_era_tip){.cursor.block_hash = g->genesis_hash, .state = g->state_commitment};
 }
 
-static enum td_error look_at_head(struct node_era_tip *out, struct store_chain_reader *r,
-                                  struct td_arena *arena)
+static enum td_error read_head(struct node_era_tip *out, struct store_chain_reader *r,
+                               struct td_arena *arena)
 {
     struct store_chain_block block;
     struct bft_header header;
@@ -59,7 +59,7 @@ enum td_error node_era_tip_of(struct node_era_tip *out, const struct node_genesi
     if (err == TD_OK)
         err = node_era_mark_get(r, &out->mark);
     if (err == TD_OK && out->cursor.number > 0)
-        err = look_at_head(out, r, &arena);
+        err = read_head(out, r, &arena);
     if (err != TD_OK)
         return node_era_fail(error, err, "the chain database: %s", td_error_text(err));
     exec_cursor_commit(&out->state, &out->cursor);

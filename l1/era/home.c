@@ -60,7 +60,7 @@ static bool read_tip(struct node_era_tip *tip, const struct node_era_home *h,
 }
 
 /* `over`: L1 is known to have left what the database continues.  `reader` NULL: the home's. */
-static void look(struct node_era_home *h, bool over, struct store_chain_reader *reader)
+static void refresh(struct node_era_home *h, bool over, struct store_chain_reader *reader)
 {
     struct node_genesis *g = h->genesis;
     struct node_era_tip tip;
@@ -81,14 +81,14 @@ static void look(struct node_era_home *h, bool over, struct store_chain_reader *
         make_read_only(g, &tip);
 }
 
-void node_era_home_look(struct node_era_home *h)
+void node_era_home_refresh(struct node_era_home *h)
 {
-    look(h, false, NULL);
+    refresh(h, false, NULL);
 }
 
 void node_era_home_inspect(struct node_era_home *h, struct store_chain_reader *reader)
 {
-    look(h, false, reader);
+    refresh(h, false, reader);
 }
 
 /* ---- following L1 */
@@ -186,7 +186,7 @@ enum td_error node_era_home_follow(struct node_era_home *h, struct store_error *
     if (err == TD_OK)
         err = move_database(h, &l1, &news, error);
     l1_rpc_free(l1.rpc);
-    look(h, over && err != TD_OK, NULL);
+    refresh(h, over && err != TD_OK, NULL);
     if (err == TD_OK)
         h->at = news;
     return err;

@@ -30,7 +30,7 @@ struct node_era_home {
 };
 
 /* Sets genesis->era to what the home's files allow a node to do; needs no L1. */
-void node_era_home_look(struct node_era_home *h);
+void node_era_home_refresh(struct node_era_home *h);
 
 /* The same by the database of `reader`; no file is changed. */
 void node_era_home_inspect(struct node_era_home *h, struct store_chain_reader *reader);

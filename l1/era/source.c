@@ -10,7 +10,7 @@
 /* A commit holds this many blocks, or fewer that have this many bytes. */
 #define COMMIT_BLOCKS 256u
 #define COMMIT_BYTES ((size_t)1 << 20)
-#define TELL_BLOCKS 65536u
+#define PROGRESS_BLOCKS 65536u
 
 enum td_error node_era_source_open(struct node_era_source *s, const struct node_era_copy *c,
                                    struct store_error *error)
@@ -97,7 +97,7 @@ static enum td_error replay_some(struct node_era_database *d, const struct node_
         const uint64_t height = node_chain_executed(d->chain) + 1u;
         if (height > last)
             break;
-        if (height % TELL_BLOCKS == 1)
+        if (height % PROGRESS_BLOCKS == 1)
             TD_LOG(c->log, TD_LOG_INFO, "era", "executing this node's blocks again",
                    TD_LOG_U64("h", height), TD_LOG_U64("to", last));
         err = replay_block(d, c, s, height, &bytes, error);

@@ -56,9 +56,9 @@ static bool set_fetch(struct node_l1_keeper *k, struct node_l1_fetch *fetch)
 {
     pthread_mutex_lock(&k->mutex);
     k->fetch = fetch;
-    const bool goes_on = !k->stop;
+    const bool on_progress = !k->stop;
     pthread_mutex_unlock(&k->mutex);
-    return goes_on;
+    return on_progress;
 }
 
 static void warn(const struct node_l1_keeper *k, uint64_t number, const char *why)
@@ -263,7 +263,7 @@ static void keep_second_streams(struct node_l1_keeper *k, const struct node_l1_a
 }
 
 /* The watcher and the daemon report an L1 that does not answer. */
-static void look(struct node_l1_keeper *k)
+static void poll_l1(struct node_l1_keeper *k)
 {
     struct node_l1_at at = {.rpc = k->l1.rpc};
     struct node_l1_fetch *fetch;
@@ -293,7 +293,7 @@ static void look(struct node_l1_keeper *k)
 }
 
 /* False: the keeper stops. */
-static bool rest(struct node_l1_keeper *k)
+static bool sleep_period(struct node_l1_keeper *k)
 {
     struct timespec until;
     clock_gettime(CLOCK_MONOTONIC, &until);
@@ -301,16 +301,16 @@ static bool rest(struct node_l1_keeper *k)
     pthread_mutex_lock(&k->mutex);
     while (!k->stop && pthread_cond_timedwait(&k->wake, &k->mutex, &until) != ETIMEDOUT)
         ;
-    const bool goes_on = !k->stop;
+    const bool on_progress = !k->stop;
     pthread_mutex_unlock(&k->mutex);
-    return goes_on;
+    return on_progress;
 }
 
 static void *run(void *self)
 {
     do
-        look(self);
-    while (rest(self));
+        poll_l1(self);
+    while (sleep_period(self));
     return NULL;
 }
 

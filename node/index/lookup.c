@@ -111,8 +111,8 @@ static enum td_error follow(struct node_lookup *x, uint64_t *next, struct store_
 /* ---- work */
 
 /* The first failure of a call of `work` stays. */
-static __attribute__((format(printf, 2, 3))) void tell(struct node_lookup *x, const char *format,
-                                                       ...)
+static __attribute__((format(printf, 2, 3))) void set_problem(struct node_lookup *x,
+                                                              const char *format, ...)
 {
     va_list args;
     if (x->failed)
@@ -127,8 +127,8 @@ static __attribute__((format(printf, 2, 3))) void tell(struct node_lookup *x, co
 static bool files_ok(struct node_lookup *x, enum td_error err)
 {
     if (err != TD_OK)
-        tell(x, "cannot use its folder beside the chain database: %s",
-             err == TD_E_IO ? strerror(errno) : td_error_text(err));
+        set_problem(x, "cannot use its folder beside the chain database: %s",
+                    err == TD_E_IO ? strerror(errno) : td_error_text(err));
     x->failed |= err != TD_OK;
     return err == TD_OK;
 }
@@ -136,14 +136,14 @@ static bool files_ok(struct node_lookup *x, enum td_error err)
 static bool block_ok(struct node_lookup *x, enum td_error err, uint64_t height)
 {
     if (err != TD_OK)
-        tell(x, "cannot read block %" PRIu64 ": %s", height, td_error_text(err));
+        set_problem(x, "cannot read block %" PRIu64 ": %s", height, td_error_text(err));
     x->failed |= err != TD_OK;
     return err == TD_OK;
 }
 
-static bool may_go_on(const struct node_lookup *x)
+static bool may_continue(const struct node_lookup *x)
 {
-    return x->o.go_on == NULL || x->o.go_on(x->o.ctx);
+    return x->o.may_continue == NULL || x->o.may_continue(x->o.ctx);
 }
 
 /* Zero if the block cannot be read or is not executed. */
@@ -158,7 +158,7 @@ static struct td_hash hash_of(void *self, uint64_t height)
 }
 
 /* A block's hash fixes all before it.  A power loss can take back blocks that a file has. */
-static bool belongs(void *self, const struct node_segment_head *head)
+static bool is_canonical(void *self, const struct node_segment_head *head)
 {
     const struct td_hash hash = hash_of(self, head->last), none = {{0}};
     return !td_hash_eq(&hash, &none) && td_hash_eq(&hash, &head->last_hash);
@@ -171,12 +171,12 @@ static bool write_buffers(struct node_lookup *x)
 
 /* Follows the database for at most `buffers`.  A buffer is closed only when the one before is
  * written, which bounds the memory.  What is left then, and a damaged block, become gaps. */
-static bool keep_up(struct node_lookup *x, uint32_t buffers)
+static bool follow_database(struct node_lookup *x, uint32_t buffers)
 {
     uint64_t final, executed, next = node_parts_open_head(&x->parts).last + 1u;
     if (!block_ok(x, store_chain_heights(x->reader, &final, &executed), next))
         return false;
-    while (write_buffers(x) && may_go_on(x)) {
+    while (write_buffers(x) && may_continue(x)) {
         const enum td_error err = follow(x, &next, x->reader, &x->arena, executed, 1);
         if (err != TD_E_LIMIT && err != TD_E_CORRUPT)
             return block_ok(x, err, next);
@@ -215,7 +215,7 @@ static bool fill(struct node_lookup *x, uint64_t *first, uint64_t last)
 static bool between_pages(void *self)
 {
     struct node_lookup *x = self;
-    return keep_up(x, UINT32_MAX) && !node_parts_has_damage(&x->parts);
+    return follow_database(x, UINT32_MAX) && !node_parts_has_damage(&x->parts);
 }
 
 /* Returns whether it left no part damaged. */
@@ -242,15 +242,15 @@ bool node_lookup_work(struct node_lookup *x)
     uint64_t first = 0, last;
     x->failed = false;
     node_parts_drop(&x->parts, first_needed(x));
-    bool going = keep_up(x, UINT32_MAX);
+    bool going = follow_database(x, UINT32_MAX);
     while (going && node_parts_gap(&x->parts, &first, &last)) {
-        tell(x, "it is deriving blocks %" PRIu64 " to %" PRIu64 " again", first, last);
-        going = may_go_on(x) && fill(x, &first, last) && keep_up(x, UINT32_MAX);
+        set_problem(x, "it is deriving blocks %" PRIu64 " to %" PRIu64 " again", first, last);
+        going = may_continue(x) && fill(x, &first, last) && follow_database(x, UINT32_MAX);
     }
     if (going)
-        tell(x, "%s", "");
+        set_problem(x, "%s", "");
     if (going && !merge(x))
-        tell(x, "a file is damaged, and is derived again");
+        set_problem(x, "a file is damaged, and is derived again");
     return !x->failed;
 }
 
@@ -296,8 +296,8 @@ enum td_error node_lookup_new(struct node_lookup **out, const struct node_lookup
         node_lookup_free(x);
         return err;
     }
-    node_parts_load(&x->parts, belongs, x);
-    (void)keep_up(x, START_BUFFERS);
+    node_parts_load(&x->parts, is_canonical, x);
+    (void)follow_database(x, START_BUFFERS);
     *out = x;
     return TD_OK;
 }

@@ -28,7 +28,7 @@ struct node_lookup_options {
     struct td_hash genesis;
     struct node_lookup_mark mark;
     /* Or NULL.  Asked often during `work`, which ends early once this returns false. */
-    bool (*go_on)(void *ctx);
+    bool (*may_continue)(void *ctx);
     void *ctx;
     /* For tests; 0 gives the two limits above, and keys of 64 bits. */
     uint32_t entries, blocks, key_bits;

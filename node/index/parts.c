@@ -122,7 +122,7 @@ static int is_file_or_draft(const struct dirent *e)
 
 struct loading {
     struct node_parts *parts;
-    bool (*belongs)(void *ctx, const struct node_segment_head *head);
+    bool (*is_canonical)(void *ctx, const struct node_segment_head *head);
     void *ctx;
 };
 
@@ -138,7 +138,7 @@ static bool load(const struct loading *l, const char *path)
         return err != TD_E_CORRUPT;
     bool wanted = strcmp(path, path_of(named, p, head)) == 0 && head->first <= head->last &&
                   memcmp(head->salt, p->open.segment.head.salt, sizeof head->salt) == 0 &&
-                  l->belongs(l->ctx, head);
+                  l->is_canonical(l->ctx, head);
     if (wanted && p->count > 0 && head_of(p, p->count - 1u)->first == head->first)
         drop_at(p, p->count - 1u);
     wanted = wanted && (p->count == 0 || head_of(p, p->count - 1u)->last < head->first);
@@ -148,7 +148,7 @@ static bool load(const struct loading *l, const char *path)
 }
 
 /* Removes the files that `l`, which may be NULL, does not want. */
-static void sift(const char *folder, const struct loading *l)
+static void remove_unwanted(const char *folder, const struct loading *l)
 {
     char path[PATH_BYTES];
     struct dirent **names = NULL;
@@ -163,16 +163,17 @@ static void sift(const char *folder, const struct loading *l)
 }
 
 void node_parts_load(struct node_parts *p,
-                     bool (*belongs)(void *ctx, const struct node_segment_head *head), void *ctx)
+                     bool (*is_canonical)(void *ctx, const struct node_segment_head *head),
+                     void *ctx)
 {
-    sift(p->folder, &(struct loading){p, belongs, ctx});
+    remove_unwanted(p->folder, &(struct loading){p, is_canonical, ctx});
     if (p->count > 0 && head_of(p, p->count - 1u)->last >= p->first)
         begin_at(p, head_of(p, p->count - 1u)->last + 1u);
 }
 
 void node_parts_remove(const char *folder)
 {
-    sift(folder, NULL);
+    remove_unwanted(folder, NULL);
     (void)rmdir(folder);
 }
 
@@ -341,11 +342,11 @@ static bool has_room(const struct node_parts *p, size_t at, uint64_t keep_free)
     return left >= bytes && left - bytes >= keep_free;
 }
 
-enum td_error node_parts_merge(struct node_parts *p, uint64_t keep_free, bool (*go_on)(void *ctx),
-                               void *ctx)
+enum td_error node_parts_merge(struct node_parts *p, uint64_t keep_free,
+                               bool (*may_continue)(void *ctx), void *ctx)
 {
     char paths[NODE_SEGMENT_MERGED][PATH_BYTES], path[PATH_BYTES];
-    struct node_segment_merge merge = {.go_on = go_on, .ctx = ctx};
+    struct node_segment_merge merge = {.may_continue = may_continue, .ctx = ctx};
     struct node_part inputs[NODE_SEGMENT_MERGED];
     const size_t at = find_due(p);
     if (at == p->count)

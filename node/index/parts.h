@@ -41,10 +41,11 @@ void node_parts_init(struct node_parts *p, const char *folder, const uint8_t sal
 /* Frees its memory.  The files stay, and the buffers are lost. */
 void node_parts_reset(struct node_parts *p);
 /* Takes in the folder's files, and begins the open buffer behind them.  It removes drafts, and
- * files that are damaged, have another salt, or are refused by `belongs`.  A file that cannot be
- * read is left as a gap.  Call it once, before anything is added. */
+ * files that are damaged, have another salt, or are refused by `is_canonical`.  A file that cannot
+ * be read is left as a gap.  Call it once, before anything is added. */
 void node_parts_load(struct node_parts *p,
-                     bool (*belongs)(void *ctx, const struct node_segment_head *head), void *ctx);
+                     bool (*is_canonical)(void *ctx, const struct node_segment_head *head),
+                     void *ctx);
 /* Removes the files of a folder that is not in use, and the folder if nothing else is in it. */
 void node_parts_remove(const char *folder);
 
@@ -75,11 +76,11 @@ TD_MUST_CHECK enum td_error node_parts_write(struct node_parts *p,
 void node_parts_drop(struct node_parts *p, uint64_t first);
 /* Returns whether a part waits to be dropped for damage. */
 bool node_parts_has_damage(const struct node_parts *p);
-/* Merges eight neighbouring files of one size, with `go_on` as in node_segment_merge, which may
- * turn and write but not insert or drop.  TD_E_NOTFOUND: no merge is due.  TD_E_CORRUPT marks the
- * damaged part.  TD_E_NOSPACE: it would leave less than `keep_free` bytes of the disk. */
+/* Merges eight neighbouring files of one size, with `may_continue` as in node_segment_merge, which
+ * may turn and write but not insert or drop.  TD_E_NOTFOUND: no merge is due.  TD_E_CORRUPT marks
+ * the damaged part.  TD_E_NOSPACE: it would leave less than `keep_free` bytes of the disk. */
 TD_MUST_CHECK enum td_error node_parts_merge(struct node_parts *p, uint64_t keep_free,
-                                             bool (*go_on)(void *ctx), void *ctx);
+                                             bool (*may_continue)(void *ctx), void *ctx);
 
 /* Visits the matching entries from the greatest value down, until `each` has enough; it must not
  * block.  TD_E_BUSY: a gap was crossed before that. */

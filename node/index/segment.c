@@ -240,7 +240,7 @@ static enum td_error merge_into(struct node_segment *s, FILE *out, struct mergin
             continue;
         if (fflush(out) != 0 || fdatasync(fileno(out)) != 0)
             err = TD_E_IO;
-        else if (!g->m->go_on(g->m->ctx))
+        else if (!g->m->may_continue(g->m->ctx))
             err = TD_E_CANCELLED;
     }
     if (err != TD_OK)

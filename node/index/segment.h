@@ -39,7 +39,8 @@ struct node_segment_scan {
 struct node_segment_merge {
     struct node_segment inputs[NODE_SEGMENT_MERGED]; /* borrowed; they share a salt */
     const char *paths[NODE_SEGMENT_MERGED];
-    bool (*go_on)(void *ctx); /* asked at the first page and every 8 MiB; false: TD_E_CANCELLED */
+    bool (*may_continue)(
+        void *ctx); /* asked at the first page and every 8 MiB; false: TD_E_CANCELLED */
     void *ctx;
     size_t last_read; /* after TD_E_CORRUPT, the input that is damaged */
 };

@@ -34,7 +34,7 @@ static void explain(struct duty *d, const struct node_ops_view *v)
     (void)snprintf(d->reason, sizeof d->reason, "%s", own);
 }
 
-static void judge(struct duty *d, const struct node_ops_view *v)
+static void read_duty(struct duty *d, const struct node_ops_view *v)
 {
     *d = (struct duty){.state = FOLLOWER};
     node_ops_online(v, &d->online);
@@ -74,7 +74,7 @@ static void number_or_null(struct node_ops_text *t, const char *key, bool is_kno
 void node_ops_duty_status(struct node_ops_text *t, const struct node_ops_view *v)
 {
     struct duty d;
-    judge(&d, v);
+    read_duty(&d, v);
     const bool has_balance = v->l1 != NULL && v->l1->balance_known;
     node_ops_print(t, ",\"duty\":{\"state\":\"%s\",\"reason\":", NAMES[d.state]);
     node_ops_json_string(t, d.reason[0] != '\0' ? d.reason : NULL);
@@ -92,7 +92,7 @@ void node_ops_duty_status(struct node_ops_text *t, const struct node_ops_view *v
 void node_ops_duty_metrics(struct node_ops_text *t, const struct node_ops_view *v)
 {
     struct duty d;
-    judge(&d, v);
+    read_duty(&d, v);
     node_ops_family(t, "duty", "gauge", "1 for what this node does as a validator.");
     for (uint32_t i = 0; i < STATES; i++)
         node_ops_print(t, "tandem_duty{state=\"%s\"} %d\n", NAMES[i], i == d.state);

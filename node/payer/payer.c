@@ -95,7 +95,8 @@ static bool underpays(const struct node_payer *p, const struct node_mempool_tx *
 
 /* Judges `tx` against a transaction with its nonce that was sent in the clear.  No pool learns of
  * an envelope's content, so unless that one is stuck it would run first. */
-static enum node_mempool_verdict against_clear(const struct node_payer *p, const struct exec_tx *tx)
+static enum node_mempool_verdict check_against_clear(const struct node_payer *p,
+                                                     const struct exec_tx *tx)
 {
     struct node_mempool_tx rival;
     if (!node_mempool_find_nonce(node_shell_mempool(p->o.shell), &tx->sender, tx->nonce, &rival))
@@ -163,7 +164,7 @@ static void seal_next(struct node_payer *p)
         /* What execution would skip must not be opened: it would be public and still valid. */
         if (h->opens_by != 0 || !read_account(p, &h->tx.sender, &a) || a.nonce != h->tx.nonce ||
             exec_u256_cmp(&h->cost, &a.balance) > 0 ||
-            against_clear(p, &h->tx) != NODE_MEMPOOL_OK ||
+            check_against_clear(p, &h->tx) != NODE_MEMPOOL_OK ||
             !envelope_plan(&p->plan, p->why, &offer, &h->tx))
             continue;
         p->plan.terms.payer = p->addr;
@@ -290,7 +291,8 @@ static bool is_funded(const struct node_payer *p, const struct exec_tx *tx,
     return exec_u256_cmp(&cost, &a->balance) <= 0;
 }
 
-static enum node_mempool_verdict against_held(const struct node_payer *p, const struct exec_tx *tx)
+static enum node_mempool_verdict check_against_held(const struct node_payer *p,
+                                                    const struct exec_tx *tx)
 {
     const uint32_t i = index_of(p, &tx->sender, tx->nonce);
     if (i == p->count)
@@ -306,8 +308,8 @@ static enum node_mempool_verdict against_held(const struct node_payer *p, const 
 }
 
 /* As the mempool would judge it; fills *cost. */
-static enum node_mempool_verdict judge(const struct node_payer *p, struct exec_u256 *cost,
-                                       const struct exec_tx *tx)
+static enum node_mempool_verdict check_admission(const struct node_payer *p, struct exec_u256 *cost,
+                                                 const struct exec_tx *tx)
 {
     struct exec_account a;
     if (node_mempool_is_paused(node_shell_mempool(p->o.shell)))
@@ -316,9 +318,9 @@ static enum node_mempool_verdict judge(const struct node_payer *p, struct exec_u
         return NODE_MEMPOOL_UNREADABLE;
     if (tx->nonce - a.nonce >= SENDER_MAX || tx->nonce < a.nonce)
         return tx->nonce < a.nonce ? NODE_MEMPOOL_NONCE_LOW : NODE_MEMPOOL_NONCE_FAR;
-    enum node_mempool_verdict v = against_held(p, tx);
+    enum node_mempool_verdict v = check_against_held(p, tx);
     if (v == NODE_MEMPOOL_OK)
-        v = against_clear(p, tx);
+        v = check_against_clear(p, tx);
     if (v != NODE_MEMPOOL_OK)
         return v;
     return cost_of(cost, tx->gas_limit, &tx->fee_cap, &tx->value) && is_funded(p, tx, &a, *cost)
@@ -361,7 +363,7 @@ const char *node_payer_submit(struct node_payer *p, const struct exec_tx *tx, st
     const char *off = node_shell_offer(p->o.shell, &offer);
     if (off != NULL)
         return off;
-    const enum node_mempool_verdict verdict = judge(p, &cost, tx);
+    const enum node_mempool_verdict verdict = check_admission(p, &cost, tx);
     if (verdict != NODE_MEMPOOL_OK)
         return node_mempool_text(verdict);
     if (td_addr_eq(&tx->sender, &p->addr))

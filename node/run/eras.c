@@ -110,7 +110,7 @@ int node_run_eras(const struct node_run_options *options, struct node_genesis *g
 {
     struct node_era_home home = {.cli = cli, .genesis = genesis, .log = options->log};
     struct node_run_options o = *options;
-    node_era_home_look(&home);
+    node_era_home_refresh(&home);
     if (home.behind)
         o.era_again_s = follow(&home, 0);
     for (;;) {

@@ -9,9 +9,9 @@
 #include "consensus/absence.h"
 #include "node/shell/remote.h"
 
-#define LOOK_NS INT64_C(1000000000)
+#define POLL_NS INT64_C(1000000000)
 /* Peers that connect later, or read L1 later, get a signature with its next repetition. */
-#define AGAIN_NS (10 * LOOK_NS)
+#define AGAIN_NS (10 * POLL_NS)
 /* Another validator's signature that is not repeated for so long was withdrawn. */
 #define EXPIRY_NS (6 * AGAIN_NS)
 /* Signatures that one peer may have recovered, by the second and at once. */
@@ -38,7 +38,7 @@ struct shell_absence {
     struct {
         int64_t used, at_ns;
     } recovered[BFT_PEERS_MAX];
-    int64_t looked_ns;
+    int64_t polled_ns;
     bool asking; /* the remote signer, about: */
     struct td_addr asked;
 };
@@ -163,8 +163,8 @@ static bool renew(struct charge *c, const struct td_sig *sig, int64_t now_ns)
     return false;
 }
 
-static void arrived(struct shell_absence *a, uint32_t peer, const struct td_addr *validator,
-                    const struct td_sig *sig)
+static void on_signature(struct shell_absence *a, uint32_t peer, const struct td_addr *validator,
+                         const struct td_sig *sig)
 {
     struct node_shell *s = a->s;
     const uint16_t member = bft_set_find(&a->newest.set, validator);
@@ -197,7 +197,7 @@ void shell_absence_frame(struct node_shell *s, uint32_t peer, uint8_t *frame, si
     if (td_reader_finish(&r) != TD_OK)
         p2p_penalize(s->net, peer, POINTS_BAD, bft_verdict_text(BFT_MALFORMED));
     else if (a != NULL && a->newest.set.count > 0 && set == node_l1_absence_scope(&a->newest))
-        arrived(a, peer, &validator, &sig);
+        on_signature(a, peer, &validator, &sig);
     free(frame);
 }
 
@@ -266,7 +266,7 @@ static void write_eviction(struct shell_absence *a, uint16_t member, struct char
              "check the disk; it is tried again", strerror(errno));
 }
 
-static void pursue(struct shell_absence *a, uint16_t member, uint16_t self, bool ordered)
+static void seek_eviction(struct shell_absence *a, uint16_t member, uint16_t self, bool ordered)
 {
     struct charge *c = charge_of(a, member);
     if (c == NULL)
@@ -280,8 +280,8 @@ static void pursue(struct shell_absence *a, uint16_t member, uint16_t self, bool
         sign(a, member, self);
     if (!bft_bitmap_has(&c->signers, self))
         return;
-    if (c->sent_ns == 0 || a->looked_ns - c->sent_ns >= AGAIN_NS) {
-        c->sent_ns = a->looked_ns;
+    if (c->sent_ns == 0 || a->polled_ns - c->sent_ns >= AGAIN_NS) {
+        c->sent_ns = a->polled_ns;
         gossip(a, P2P_NO_PEER, member, &c->signatures[self]);
     }
     if (!c->written && bft_set_weight(&a->newest.set, &c->signers) >= a->newest.set.quorum)
@@ -296,7 +296,7 @@ static void expire(struct shell_absence *a, uint16_t member, uint16_t self)
         return;
     for (uint32_t i = 0; i < a->newest.set.count; i++)
         if (bft_bitmap_has(&c->signers, i) &&
-            (i == self || a->looked_ns - c->heard_ns[i] < EXPIRY_NS))
+            (i == self || a->polled_ns - c->heard_ns[i] < EXPIRY_NS))
             bft_bitmap_add(&fresh, i);
     c->signers = fresh;
     if (c->written && bft_set_weight(&a->newest.set, &fresh) < a->newest.set.quorum) {
@@ -345,9 +345,9 @@ static struct bft_bitmap orders(const struct shell_absence *a, const struct bft_
 void shell_absence_tick(struct node_shell *s)
 {
     struct shell_absence *a = s->absence;
-    if (a == NULL || (a->looked_ns != 0 && shell_mono(s) - a->looked_ns < LOOK_NS))
+    if (a == NULL || (a->polled_ns != 0 && shell_mono(s) - a->polled_ns < POLL_NS))
         return;
-    a->looked_ns = shell_mono(s);
+    a->polled_ns = shell_mono(s);
     const struct bft_set before = a->newest.set;
     if (s->o.l1->newest_set(s->o.l1->ctx, &a->newest))
         begin_set(a);
@@ -357,7 +357,7 @@ void shell_absence_tick(struct node_shell *s)
         const uint64_t absent_ms = bft_absence_ms(&a->times, &a->newest.set.v[i].addr);
         expire(a, i, self);
         if (bft_bitmap_has(&ordered, i) || (i != self && absent_ms > a->newest.absence_ms))
-            pursue(a, i, self, bft_bitmap_has(&ordered, i));
+            seek_eviction(a, i, self, bft_bitmap_has(&ordered, i));
         else if (a->charges[i] != NULL && a->charges[i]->wanted)
             withdraw(a, i);
     }

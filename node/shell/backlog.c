@@ -82,7 +82,7 @@ static void count_back_to(struct node_shell *s, uint64_t proven)
 }
 
 /* For block `height`, by L1's final blocks up to `l1_number`. */
-static struct node_backlog judge(struct node_shell *s, uint64_t height, uint64_t l1_number)
+static struct node_backlog backlog_at(struct node_shell *s, uint64_t height, uint64_t l1_number)
 {
     const struct node_shell_l1 *l1 = s->o.l1;
     struct shell_backlog *b = s->backlog;
@@ -110,7 +110,7 @@ static struct node_backlog judge(struct node_shell *s, uint64_t height, uint64_t
 
 bool shell_backlog_admits(struct node_shell *s, uint64_t height)
 {
-    return s->backlog == NULL || judge(s, height, UINT64_MAX).state == NODE_BACKLOG_OPEN;
+    return s->backlog == NULL || backlog_at(s, height, UINT64_MAX).state == NODE_BACKLOG_OPEN;
 }
 
 /* A later block of L1 may be the stricter one: governance can revert proofs and lower the capacity.
@@ -118,7 +118,7 @@ bool shell_backlog_admits(struct node_shell *s, uint64_t height)
 bool shell_backlog_admits_own(struct node_shell *s, uint64_t height, uint64_t l1_number)
 {
     return shell_backlog_admits(s, height) &&
-           (s->backlog == NULL || judge(s, height, l1_number).state == NODE_BACKLOG_OPEN);
+           (s->backlog == NULL || backlog_at(s, height, l1_number).state == NODE_BACKLOG_OPEN);
 }
 
 static void set_tip(struct node_shell *s, const struct node_backlog *is)
@@ -154,7 +154,7 @@ void shell_backlog_executed(struct node_shell *s, const struct bft_header *h, ui
     bft_backlog_append(&b->count, units, h->end_batch);
     TD_ASSERT(b->count.height == h->height);
     if (s->o.l1 != NULL && h->tx_count > 0) {
-        const struct node_backlog is = judge(s, h->height + 1u, UINT64_MAX);
+        const struct node_backlog is = backlog_at(s, h->height + 1u, UINT64_MAX);
         set_tip(s, &is);
     }
     if (!b->deferred)
@@ -199,7 +199,7 @@ static bool lags(const struct node_shell *s, uint64_t height, uint64_t most_bloc
 }
 
 /* What L1 has not got rests on the quorum alone, so it must not grow without end. */
-static void press_back(struct node_shell *s, struct node_backlog *is, uint64_t day_units)
+static void apply_backpressure(struct node_shell *s, struct node_backlog *is, uint64_t day_units)
 {
     const struct node_shell_l1 *l1 = s->o.l1;
     struct shell_backlog *b = s->backlog;
@@ -231,13 +231,13 @@ struct node_backlog node_shell_backlog(struct node_shell *s, uint64_t day_units)
     const bool follower = td_addr_is_zero(&s->self);
     if (s->backlog == NULL || (follower && s->o.l1 == NULL))
         return (struct node_backlog){.state = NODE_BACKLOG_OPEN};
-    struct node_backlog is = judge(s, s->executed + 1u, UINT64_MAX);
+    struct node_backlog is = backlog_at(s, s->executed + 1u, UINT64_MAX);
     if (follower && is.state != NODE_BACKLOG_FULL) /* what it cannot tell holds up nobody */
         is.state = NODE_BACKLOG_OPEN;
     log_change(s, &is);
     set_tip(s, &is);
     is.tip = s->backlog->tip;
-    press_back(s, &is, day_units);
+    apply_backpressure(s, &is, day_units);
     s->backlog->paused = is.paused;
     node_mempool_pause(s->mempool, is.paused || s->o.genesis->era.read_only);
     return is;

@@ -149,7 +149,7 @@ static void report(struct node_shell *s, int64_t mono)
                              .field_count = 1});
 }
 
-void shell_clock_look(struct node_shell *s)
+void shell_clock_check(struct node_shell *s)
 {
     struct shell_clock *c = &s->clock;
     struct node_l1_latest latest = {.readings = c->l1_readings};

@@ -75,7 +75,7 @@ uint64_t shell_time_ms(const struct node_shell *s);
 /* After the restore, before the core starts. */
 void shell_clock_start(struct node_shell *s);
 /* Call it regularly: it takes L1's time, and logs. */
-void shell_clock_look(struct node_shell *s);
+void shell_clock_check(struct node_shell *s);
 /* Whether a sole sequencer should wait a moment longer for L1's time before its first block. */
 bool shell_clock_waits(const struct node_shell *s);
 /* A block became final whose proposal arrived at monotonic time met_ns. */

@@ -5,33 +5,33 @@
 #include "node/shell/shell_internal.h"
 
 #define ADVICE_BLOCKS 65536u /* 18 hours of one-second blocks */
-#define TELL_PERCENT 10u
+#define PROGRESS_PERCENT 10u
 
-struct telling {
+struct progress_log {
     const struct node_shell *s;
     uint64_t next_percent;
 };
 
-static void tell(void *ctx, uint64_t done, uint64_t all)
+static void on_progress(void *ctx, uint64_t done, uint64_t all)
 {
-    struct telling *t = ctx;
+    struct progress_log *t = ctx;
     const uint64_t percent = done >= all ? 100u : done * 100u / all;
     if (done > 0 && percent < t->next_percent && percent < 100u)
         return;
-    t->next_percent = percent + TELL_PERCENT;
+    t->next_percent = percent + PROGRESS_PERCENT;
     TD_LOG(t->s->o.log, TD_LOG_INFO, "storage", "converting the state to the page log",
            TD_LOG_U64("percent", percent));
 }
 
 enum td_error shell_form_convert(const struct node_shell *s, struct store_error *error)
 {
-    struct telling telling = {.s = s};
+    struct progress_log progress_log = {.s = s};
     return node_convert_to_log(&(struct node_conversion){.writer = s->database,
                                                          .reader = s->reader,
                                                          .path = s->o.database_path,
                                                          .genesis = s->o.genesis,
-                                                         .progress = tell,
-                                                         .ctx = &telling,
+                                                         .progress = on_progress,
+                                                         .ctx = &progress_log,
                                                          .error = error});
 }
 

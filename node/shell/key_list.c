@@ -46,7 +46,7 @@ static enum node_offer read_list(struct node_shell *s, const struct bft_set *set
     return NODE_OFFER_OPEN;
 }
 
-static void look_at_own(struct node_shell *s)
+static void check_own_key(struct node_shell *s)
 {
     const struct envelope_key *own = s->o.envelope_key;
     enum node_own_key *state = &s->stats.envelopes.key;
@@ -83,14 +83,14 @@ static void note_replaced(struct node_shell *s)
                              EXEC_ENVELOPE_KEY_BYTES) != 0;
 }
 
-void shell_key_list_look(struct node_shell *s, bool registered)
+void shell_key_list_refresh(struct node_shell *s, bool registered)
 {
     const uint64_t epoch = bft_epoch_of(bft_epochs_of(&s->config), s->executed + 1u);
     const struct envelope_list *list;
     const bool known = shell_key_list_of(s, epoch, &list);
     struct bft_sets sets;
     if (registered || !known)
-        look_at_own(s);
+        check_own_key(s);
     note_replaced(s);
     if (known)
         return;

@@ -7,7 +7,7 @@
 
 /* Reads the list of the next block to execute, unless it is known.  It stays unknown while that
  * epoch's set is, or the state cannot be read.  `registered`: a block has changed a key. */
-void shell_key_list_look(struct node_shell *s, bool registered);
+void shell_key_list_refresh(struct node_shell *s, bool registered);
 /* False: not known.  *out is NULL in an epoch without a list; valid until the next look. */
 bool shell_key_list_of(const struct node_shell *s, uint64_t epoch,
                        const struct envelope_list **out);

@@ -371,7 +371,7 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     if (has_business(s))
         arm(o);
     if (s->stats.envelopes.offer == NODE_OFFER_UNKNOWN)
-        shell_key_list_look(s, false);
+        shell_key_list_refresh(s, false);
     release(s);
     if (!is_busy(o) && o->rules.due == BFT_DUE_UNKNOWN)
         start_selecting(s);
@@ -420,7 +420,7 @@ void shell_opening_executed(struct node_shell *s, const struct bft_header *h,
     if (ruled) {
         const struct exec_controls controls = shell_controls_of(payload);
         count(s, h, &controls);
-        shell_key_list_look(s, controls.registration != NULL);
+        shell_key_list_refresh(s, controls.registration != NULL);
     }
     bft_opening_begin(&o->rules, h->height, hash, now(s));
     o->round = h->round;

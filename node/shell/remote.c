@@ -10,7 +10,7 @@
 #include "node/signer/history.h"
 
 #define WARN_EVERY_NS INT64_C(60000000000)
-#define YIELD_LOOK_US 200000
+#define YIELD_POLL_US 200000
 #define CERTIFICATES 2u /* lock, entry */
 
 static const char BEHIND[] = "its sign guard is older than this node's copy";
@@ -23,7 +23,7 @@ struct shell_remote {
     bool behind;        /* its guard is: the node stays attached there, to keep others out, and asks
                            nothing */
     struct signing *held, **held_end; /* wait for the epoch to be on disk; BFT_OWN_MAX at most */
-    const char *trouble;              /* static; why it is not attached */
+    const char *reason;               /* static; why it is not attached */
     char error[NODE_REASON_BYTES];
     int64_t warned_ns;
     uint64_t losses;
@@ -63,27 +63,27 @@ static void drop_held(struct shell_remote *r)
 
 /* ---- the operator */
 
-static void describe(struct shell_remote *r, const char *trouble)
+static void describe(struct shell_remote *r, const char *reason)
 {
     const struct p2p_static_peer *signer = &r->s->o.remote->signer;
-    r->trouble = trouble;
+    r->reason = reason;
     snprintf(r->error, sizeof r->error, "remote signer %.60s:%u: %s", signer->host, signer->port,
-             trouble);
+             reason);
 }
 
 /* At once when the reason changes, else once a minute. */
-static void report(struct shell_remote *r, const char *trouble)
+static void report(struct shell_remote *r, const char *reason)
 {
     const struct node_shell *s = r->s;
-    if (trouble == r->trouble && shell_mono(s) - r->warned_ns < WARN_EVERY_NS)
+    if (reason == r->reason && shell_mono(s) - r->warned_ns < WARN_EVERY_NS)
         return;
-    describe(r, trouble);
+    describe(r, reason);
     r->warned_ns = shell_mono(s);
     const struct td_log_field fields[] = {TD_LOG_STR("host", s->o.remote->signer.host),
                                           TD_LOG_U64("port", s->o.remote->signer.port),
-                                          TD_LOG_STR("why", trouble)};
+                                          TD_LOG_STR("why", reason)};
     const char *hint =
-        trouble == BEHIND
+        reason == BEHIND
             ? "stop both; `tandem guard export > FILE` here, `tandem guard import FILE` there"
             : "it follows the chain and signs again once the signer serves it";
     td_log_put(s->o.log, &(struct td_log_event){.level = TD_LOG_WARN,
@@ -101,7 +101,7 @@ void shell_remote_status(const struct node_shell *s, struct node_shell_status *o
         return;
     out->remote_signer = true;
     out->signer_error = s->remote->attached ? NULL : s->remote->error;
-    out->is_standby = s->remote->trouble == node_signer_refusal_text(NODE_SIGNER_IN_USE);
+    out->is_standby = s->remote->reason == node_signer_refusal_text(NODE_SIGNER_IN_USE);
     out->signer_losses = s->remote->losses;
 }
 
@@ -177,7 +177,7 @@ static void keep_inheritance(struct shell_remote *r, const struct node_signer_an
 
 /* ---- attaching */
 
-static void tell_core(struct node_shell *s, const struct bft_guard *guard)
+static void notify_core(struct node_shell *s, const struct bft_guard *guard)
 {
     TD_ASSERT((guard != NULL) == s->remote->attached);
     shell_step(s,
@@ -223,11 +223,11 @@ static void on_attached(void *ctx, const struct node_signer_answer *answer)
         inherit(r);
         r->attached = true;
         shell_yield_attached(&r->yield, shell_mono(s));
-        r->trouble = NULL;
+        r->reason = NULL;
         TD_LOG(s->o.log, TD_LOG_INFO, "signer", "remote signer attached",
                TD_LOG_STR("host", s->o.remote->signer.host), TD_LOG_ADDR("validator", &s->self));
         shell_sole_attached(s, &guard);
-        tell_core(s, &guard);
+        notify_core(s, &guard);
     }
 }
 
@@ -293,7 +293,7 @@ static void on_lost(void *ctx, const char *why)
     r->attached = false;
     r->losses++;
     p2p_net_set_self(s->net, &s->o.net.self, false);
-    tell_core(s, NULL);
+    notify_core(s, NULL);
 }
 
 void shell_remote_stepped(struct node_shell *s)
@@ -373,8 +373,8 @@ static void on_signed(void *ctx, const struct node_signer_answer *answer)
 }
 
 /* The certificate's bytes if the signer lacks them, else none.  False without memory. */
-static bool news(struct td_bytes *out, struct node_blob **sent, const struct bft_qc *qc,
-                 const struct bft_tc *tc)
+static bool certificate_update(struct td_bytes *out, struct node_blob **sent,
+                               const struct bft_qc *qc, const struct bft_tc *tc)
 {
     struct node_blob *bytes = shell_encode_certificate(qc, tc);
     if (bytes == NULL)
@@ -415,8 +415,8 @@ static bool send_to_signer(struct shell_remote *r, struct signing *job)
     TD_ASSERT(r->s->written >= r->s->epoch_serial);
     bft_durable_get(r->s->replica, &lock, &entry);
     if (request.message.kind != BFT_SIGNED_ATTEST && request.message.kind != BFT_SIGNED_BATCH &&
-        (!news(&request.lock, &r->sent[0], lock, NULL) ||
-         !news(&request.entry, &r->sent[1], entry.qc, entry.tc)))
+        (!certificate_update(&request.lock, &r->sent[0], lock, NULL) ||
+         !certificate_update(&request.entry, &r->sent[1], entry.qc, entry.tc)))
         return false;
     if (request.message.kind == BFT_SIGNED_BATCH && r->takes_batches)
         show_batch(r->s, &request);
@@ -424,7 +424,7 @@ static bool send_to_signer(struct shell_remote *r, struct signing *job)
 }
 
 /* The core waits for its answers until it is detached. */
-static void give_up(struct shell_remote *r)
+static void drop_connection(struct shell_remote *r)
 {
     node_signer_client_drop(r->client, "a request could not be sent");
     drop_held(r);
@@ -438,7 +438,7 @@ void shell_remote_release(struct node_shell *s)
     while (r->held != NULL && send_to_signer(r, r->held))
         r->held = r->held->next; /* its answer comes from the loop, later */
     if (r->held != NULL)
-        give_up(r);
+        drop_connection(r);
     r->held_end = &r->held;
 }
 
@@ -454,7 +454,7 @@ void shell_remote_sign(struct node_shell *s, const struct bft_effect *fx)
     if (job == NULL || local == NULL || header == NULL) {
         free(job);
         free(local);
-        give_up(r);
+        drop_connection(r);
         return;
     }
     *local = (struct shell_local){
@@ -513,7 +513,7 @@ bool shell_remote_start(struct node_shell *s)
     r->yield_timer = event_new(s->o.base, -1, EV_PERSIST, on_yield_timer, r);
     return r->inherit != NULL && r->client != NULL && r->yield_timer != NULL &&
            (!s->o.remote->yields ||
-            event_add(r->yield_timer, &(struct timeval){.tv_usec = YIELD_LOOK_US}) == 0);
+            event_add(r->yield_timer, &(struct timeval){.tv_usec = YIELD_POLL_US}) == 0);
 }
 
 void shell_remote_free(struct node_shell *s)

@@ -6,7 +6,7 @@
 
 #include "base/core/hex.h"
 
-#define LOOK_US 100000
+#define POLL_US 100000
 /* L1 and followers usually answer sooner than the first warning. */
 #define WARN_FIRST_NS INT64_C(5000000000)
 #define WARN_AGAIN_NS INT64_C(60000000000)
@@ -61,7 +61,7 @@ static bool guard_agrees(struct node_shell *s)
     return false;
 }
 
-static void say_guard_is_ahead(struct node_shell *s, uint64_t voted)
+static void note_guard_is_ahead(struct node_shell *s, uint64_t voted)
 {
     (void)snprintf(s->sole->why, sizeof s->sole->why,
                    "the sign guard is ahead of the chain (block %" PRIu64 ", not %" PRIu64
@@ -76,7 +76,7 @@ static bool epoch_agrees(struct node_shell *s)
     if (s->sole->lost_epoch == 0 || s->view.epoch > s->sole->lost_epoch)
         return true;
     if (s->view.epoch < s->sole->lost_epoch)
-        say_guard_is_ahead(s, voted_height(s));
+        note_guard_is_ahead(s, voted_height(s));
     else if (s->written >= s->epoch_serial) /* or it would open in the earlier epoch again */
         shell_again(s, "starting again in the sign guard's epoch");
     return false;
@@ -148,7 +148,7 @@ static void note_lost_blocks(struct node_shell *s)
     const bool overdue = shell_mono(s) - s->sole->start_ns >= WARN_FIRST_NS + 3 * round_ns &&
                          !shell_disk_full(s) && !shell_disk_behind(s);
     if (voted > final && (voted - final > UNWRITTEN_BLOCKS_MAX || overdue))
-        say_guard_is_ahead(s, voted);
+        note_guard_is_ahead(s, voted);
 }
 
 static void warn(struct node_shell *s)
@@ -172,7 +172,7 @@ void shell_sole_look(struct node_shell *s)
     if (s->sole == NULL)
         return;
     s->sole->why[0] = '\0';
-    shell_clock_look(s);
+    shell_clock_check(s);
     /* Also while it is not sole: it may have become so in the epochs that were lost. */
     if (s->remote == NULL && last_vote(&s->given) != 0 && s->given.vote.epoch > s->view.epoch)
         s->sole->lost_epoch = s->given.vote.epoch;
@@ -187,7 +187,7 @@ void shell_sole_look(struct node_shell *s)
     if (s->sole->why[0] != '\0')
         warn(s);
     /* Also while active: the core starts again when it rejoins or its remote signer reconnects. */
-    event_add(s->sole->timer, &(struct timeval){.tv_usec = LOOK_US});
+    event_add(s->sole->timer, &(struct timeval){.tv_usec = POLL_US});
 }
 
 static void on_timer(evutil_socket_t fd, short what, void *arg)

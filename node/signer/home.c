@@ -91,7 +91,7 @@ static void on_identified(void *ctx, const struct node_signer_answer *identity)
     }
 }
 
-static void converse(struct call *c, struct node_signer_client_options *o)
+static void run_exchange(struct call *c, struct node_signer_client_options *o)
 {
     c->why = "out of memory";
     o->base = c->base = event_base_new();
@@ -140,7 +140,7 @@ static int call(const struct node_cli *cli, FILE *err, struct call *c, bool need
         return code;
     o.signer = remote.signer;
     const bool known = node_signer_address_read(&c->known, remote.address_path);
-    converse(c, &o);
+    run_exchange(c, &o);
     td_secret_wipe(secret, sizeof secret);
     if (!c->answered && needed)
         return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,

@@ -234,7 +234,7 @@ static const struct node_l1_keys *keys_for(struct node_l1_watch *w, uint32_t ver
                : newest;
 }
 
-static enum td_error judge_entry(struct node_l1_watch *w, uint32_t version,
+static enum td_error check_entry(struct node_l1_watch *w, uint32_t version,
                                  enum node_l1_verifier *out)
 {
     const struct node_l1_at at = {.rpc = w->config.rpc, .head = w->inputs.head};
@@ -252,7 +252,7 @@ static enum td_error judge_entry(struct node_l1_watch *w, uint32_t version,
     err = node_l1_read_program(&at, &w->config.contract, version, &keys->whitelist, &keys->program,
                                &entry);
     return err == TD_OK && node_l1_program_usable(&entry)
-               ? node_l1_judge_entry(&at, &entry, keys, out)
+               ? node_l1_check_entry(&at, &entry, keys, out)
                : err;
 }
 
@@ -262,14 +262,15 @@ static void read_verifier(struct node_l1_watch *w)
     pthread_mutex_lock(&w->mutex);
     const uint32_t version = w->verifier_wanted;
     pthread_mutex_unlock(&w->mutex);
-    if (version == 0 || (version == w->verifier_version && w->judged_at == w->inputs.head.number) ||
+    if (version == 0 ||
+        (version == w->verifier_version && w->checked_at == w->inputs.head.number) ||
         w->origin_failures > 0)
         return;
-    if (judge_entry(w, version, &is) != TD_OK) {
+    if (check_entry(w, version, &is) != TD_OK) {
         w->contracts_ms = watch_now_ms(w) + RETRY_MS;
         return;
     }
-    w->judged_at = w->inputs.head.number;
+    w->checked_at = w->inputs.head.number;
     pthread_mutex_lock(&w->mutex);
     w->verifier = is;
     w->verifier_version = version;

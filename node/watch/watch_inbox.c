@@ -382,7 +382,7 @@ static void retry_later(struct node_l1_watch *w, uint32_t tries)
         watch_now_ms(w) + min_of((uint64_t)RETRY_FIRST_MS << min_of(tries, 8), RETRY_MOST_MS);
 }
 
-static void say_missing(struct node_l1_watch *w, const char *how)
+static void report_missing(struct node_l1_watch *w, const char *how)
 {
     if (w->count_exact)
         watch_held_up(w, WATCH_INBOX, "missing_logs",
@@ -401,7 +401,7 @@ static void end_search(struct node_l1_watch *w)
 }
 
 /* A request was found.  After a whole page the search for the next one begins behind it. */
-static void go_on(struct node_l1_watch *w, bool whole)
+static void continue_search(struct node_l1_watch *w, bool whole)
 {
     const uint64_t floor = floor_of(w);
     const bool in_parts = w->inputs.in_parts;
@@ -426,18 +426,18 @@ static bool search(struct node_l1_watch *w)
     if (err == TD_OK && floor_of(w) < s->end)
         err = search_step(w);
     if (next_index(w) != s->wanted) {
-        go_on(w, err == TD_OK && s->state != WATCH_SEARCH_BACKWARD);
+        continue_search(w, err == TD_OK && s->state != WATCH_SEARCH_BACKWARD);
         return true;
     }
     if (err == TD_OK && floor_of(w) < s->end) {
         if (s->failures == 0 && s->errors == 0)
-            say_missing(w, "is still being searched for");
+            report_missing(w, "is still being searched for");
         s->errors = 0;
         return true;
     }
     if (err == TD_OK || w->gap) {
         if (!s->confined)
-            say_missing(w, "is not among the endpoints' logs");
+            report_missing(w, "is not among the endpoints' logs");
         end_search(w);
         return false;
     }

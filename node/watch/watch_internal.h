@@ -138,7 +138,7 @@ struct node_l1_watch {
     uint64_t sealed_from;
     uint64_t sealed_at;     /* the head at which that list was complete */
     uint64_t contracts_due; /* L1's time of the next look at them */
-    uint64_t judged_at;     /* block of the last look at the hub */
+    uint64_t checked_at;    /* block of the last look at the hub */
     uint64_t contracts_ms;  /* no request about sets or the hub before this */
     struct {
         bool asked, known;

@@ -248,7 +248,7 @@ static void finish_attempt(struct node_da_collector *c, struct peer *p,
 
 /* Under the lock: take what has ended, and ask who is free.  True: an attempt of this round is
  * under way. */
-static bool tend_peers(struct node_da_collector *c, const struct node_l1_committee *committee)
+static bool poll_peers(struct node_da_collector *c, const struct node_l1_committee *committee)
 {
     bool busy = false;
     for (struct peer *p = c->peers; p < c->peers + c->count; p++) {
@@ -271,7 +271,7 @@ static void run_round(struct node_da_collector *c, const struct node_l1_committe
         c->peers[i].asked = false;
     (void)pthread_mutex_lock(&c->lock);
     bool in_time = true;
-    while (tend_peers(c, committee) && c->tally.signed_count < needed && in_time)
+    while (poll_peers(c, committee) && c->tally.signed_count < needed && in_time)
         in_time = pthread_cond_timedwait(&c->attempt_ended, &c->lock, &end) == 0;
     (void)pthread_mutex_unlock(&c->lock);
 }

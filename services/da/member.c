@@ -119,7 +119,7 @@ void node_da_member_close(struct node_da_member *m)
 
 /* ---- following L1 */
 
-static bool look_at_l1(struct node_da_member *m, char why[NODE_DA_WHY_BYTES])
+static bool poll_l1(struct node_da_member *m, char why[NODE_DA_WHY_BYTES])
 {
     const struct td_addr *chain = &m->config.genesis->contract;
     const struct td_clock clock = td_clock_system();
@@ -206,7 +206,7 @@ bool node_da_member_follow(struct node_da_member *m)
     continue_snapshot(m);
     if (!due && m->trouble[0] != '\0')
         return m->snapshot.making;
-    const bool good = (!due || look_at_l1(m, why)) && follow_state(m, why) &&
+    const bool good = (!due || poll_l1(m, why)) && follow_state(m, why) &&
                       (m->state.batches < m->status.committed || follow_final(m, why));
     if (!good && strcmp(why, m->trouble) != 0)
         warn(m, NODE_T_DA_BEHIND, "this member cannot follow L1", why);
@@ -328,7 +328,7 @@ static bool accept_offer(struct node_da_member *m, struct td_bytes certified,
     const bool good =
         read_offer(m, &offer, certified, records, why) &&
         (!td_hash_eq(&offer.batch.hash, &m->false_batch) || refuse(why, "%s", m->false_why)) &&
-        look_at_l1(m, why) &&
+        poll_l1(m, why) &&
         (offer.off_chain == m->committee.volition ||
          refuse(why, "a %s committee does not keep this batch's data",
                 node_l1_data_mode(&m->committee))) &&

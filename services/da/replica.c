@@ -70,7 +70,7 @@ static const char *get_why(void *self)
     return s->why[0] != '\0' ? s->why : s->r->l1.why(s->r->l1.self);
 }
 
-static bool goes_on(void *ctx, const struct node_rebuild_progress *p)
+static bool on_progress(void *ctx, const struct node_rebuild_progress *p)
 {
     const struct step *s = ctx;
     (void)p;
@@ -133,7 +133,7 @@ static enum td_error run(struct node_da_replica *r, const struct node_archive_ba
         .durable = true,
         .without_chunks = true,
         .only_off_chain = r->off_chain,
-        .progress = goes_on,
+        .progress = on_progress,
         .ctx = &s};
     struct node_rebuild_result result;
     s.began_ns = td_clock_mono_ns(&s.clock);

@@ -23,11 +23,11 @@
 #include "services/txmgr/txmgr.h"
 #include "settlement/client/revert.h"
 
-#define LOOK_NS 500000000L
+#define POLL_NS 500000000L
 /* A line whose countdown alone has changed is repeated after this time. */
 #define REPEAT_MS 600000u
 #define NAME_BYTES 64u
-#define GO_ON (-1) /* in place of an exit code */
+#define CONTINUE (-1) /* in place of an exit code */
 
 /* What was last printed about one matter. */
 struct line {
@@ -55,8 +55,8 @@ struct escape {
 
 #define FAIL(e, code, ...) node_cli_fail((e)->o.cli, (e)->o.err, code, __VA_ARGS__)
 
-__attribute__((format(printf, 3, 4))) static void say(const struct escape *e, struct line *line,
-                                                      const char *format, ...)
+__attribute__((format(printf, 3, 4))) static void
+print_line(const struct escape *e, struct line *line, const char *format, ...)
 {
     char text[sizeof line->text];
     va_list args;
@@ -77,8 +77,8 @@ __attribute__((format(printf, 3, 4))) static void say(const struct escape *e, st
 
 static int wait_for_l1(struct escape *e)
 {
-    say(e, &e->trouble, "waiting for L1: %s", l1_rpc_why(e->l1.rpc));
-    return GO_ON;
+    print_line(e, &e->trouble, "waiting for L1: %s", l1_rpc_why(e->l1.rpc));
+    return CONTINUE;
 }
 
 /* ---- sending */
@@ -112,21 +112,21 @@ static int send(struct escape *e, const char *name, const struct td_writer *w, b
     char why[L1_REVERT_TEXT_BYTES];
     struct l1_estimate estimate;
     if (!l1_sender_may_try(e->txmgr.sender, name))
-        return GO_ON;
+        return CONTINUE;
     if (l1_rpc_estimate(e->l1.rpc, &trial, &e->l1.head, &estimate) != TD_OK)
         return wait_for_l1(e);
     if (estimate.result != L1_ESTIMATE_REVERTS) {
-        say(e, &e->progress, "sending %s", name);
+        print_line(e, &e->progress, "sending %s", name);
         return l1_sender_try(e->txmgr.sender, name, &call) == TD_OK
-                   ? GO_ON
+                   ? CONTINUE
                    : FAIL(e, NODE_EXIT_IO, "%s", l1_sender_why(e->txmgr.sender));
     }
     if (unproven != NULL && l1_revert_is(estimate.reason, "BadProof"))
         *unproven = true;
     else
-        say(e, &e->trouble, "waiting: L1 refuses %s: %s", name,
-            l1_revert_text(why, estimate.reason));
-    return GO_ON;
+        print_line(e, &e->trouble, "waiting: L1 refuses %s: %s", name,
+                   l1_revert_text(why, estimate.reason));
+    return CONTINUE;
 }
 
 static int follow_sender(struct escape *e)
@@ -135,10 +135,10 @@ static int follow_sender(struct escape *e)
     if (code != NODE_EXIT_OK)
         return code;
     if (e->txmgr.error[0] != '\0')
-        say(e, &e->trouble, "waiting: %s", e->txmgr.error);
+        print_line(e, &e->trouble, "waiting: %s", e->txmgr.error);
     else if (e->txmgr.state.behind)
-        say(e, &e->trouble, "waiting for another transaction of the account to go first");
-    return GO_ON;
+        print_line(e, &e->trouble, "waiting for another transaction of the account to go first");
+    return CONTINUE;
 }
 
 /* ---- the stages */
@@ -175,14 +175,14 @@ static int prove(struct escape *e)
     else if (err != TD_OK && err != TD_E_BUSY)
         return FAIL(e, NODE_EXIT_PROVER, "%s\nRun this again once that is mended", e->proving.text);
     if (err != TD_OK) {
-        say(e, &e->progress, "proving: %s", e->proving.text);
-        return GO_ON;
+        print_line(e, &e->progress, "proving: %s", e->proving.text);
+        return CONTINUE;
     }
-    say(e, &e->progress, "sending the proof to L1's verifier");
+    print_line(e, &e->progress, "sending the proof to L1's verifier");
     err = l1_proof_step(&e->proof, e->l1.rpc, e->txmgr.sender, &e->l1.head, &accepted);
     if (err == TD_E_BUSY || err == TD_E_NOTFOUND)
         return wait_for_l1(e);
-    return err == TD_OK ? GO_ON : FAIL(e, NODE_EXIT_IO, "%s", l1_sender_why(e->txmgr.sender));
+    return err == TD_OK ? CONTINUE : FAIL(e, NODE_EXIT_IO, "%s", l1_sender_why(e->txmgr.sender));
 }
 
 /* L1 is asked first: after a kill it may have the proof already. */
@@ -197,9 +197,9 @@ static int settle_round(struct escape *e)
     const enum td_error err =
         node_escape_batch(&batch, &e->place, &e->l1, chain->status.proven, &round, &error);
     if (err == TD_E_BUSY)
-        say(e, &e->trouble, "waiting: %s", error.text);
+        print_line(e, &e->trouble, "waiting: %s", error.text);
     if (err != TD_OK)
-        return err == TD_E_BUSY ? GO_ON
+        return err == TD_E_BUSY ? CONTINUE
                                 : FAIL(e, NODE_EXIT_CHECK_FAILED,
                                        "the round's batch cannot be made: %s", error.text);
     if (!td_hash_is_zero(&e->batch.hash) && !td_hash_eq(&batch.hash, &e->batch.hash))
@@ -222,7 +222,7 @@ static int finalize(struct escape *e)
     size_t count = 0;
     (void)snprintf(name, sizeof name, "finalize from batch %" PRIu64, status->finalized);
     if (!l1_sender_may_try(e->txmgr.sender, name))
-        return GO_ON;
+        return CONTINUE;
     for (uint64_t number = status->finalized;
          number < status->proven && count < NODE_L1_FINALIZE_MAX; number++) {
         struct node_l1_committed committed;
@@ -248,15 +248,16 @@ static int update_home(struct escape *e)
     struct store_error error;
     if (!e->facts.chain.closed)
         return NODE_EXIT_OK;
-    node_era_home_look(&home);
+    node_era_home_refresh(&home);
     const enum td_error err = node_era_home_follow(&home, &error);
     if (err != TD_OK && err != TD_E_EXISTS)
         return FAIL(e, NODE_EXIT_CHECK_FAILED,
                     "the requests are settled, but this home cannot follow: %s\nRun this again",
                     error.text);
-    say(e, &e->progress, "%s",
-        err == TD_OK ? "to claim: run `tandem start` on this home, then `tandem bridge claim`"
-                     : "to claim: this home's node follows by itself; run `tandem bridge claim`");
+    print_line(e, &e->progress, "%s",
+               err == TD_OK
+                   ? "to claim: run `tandem start` on this home, then `tandem bridge claim`"
+                   : "to claim: this home's node follows by itself; run `tandem bridge claim`");
     return NODE_EXIT_OK;
 }
 
@@ -274,8 +275,8 @@ static int confirm(struct escape *e)
         forget_batch(e);
         return update_home(e);
     }
-    say(e, &e->progress, "waiting: that block of L1 is not finalized yet");
-    return GO_ON;
+    print_line(e, &e->progress, "waiting: that block of L1 is not finalized yet");
+    return CONTINUE;
 }
 
 static int act(struct escape *e)
@@ -287,7 +288,7 @@ static int act(struct escape *e)
     if (e->goal.batches > e->facts.chain.status.proven) /* a reorg, or revertTo */
         e->goal.batches = e->facts.chain.status.proven;
     const enum node_escape_stage stage = node_escape_stage_of(&e->facts, &e->goal);
-    say(e, &e->stage, "%s", node_escape_stage_text(text, stage, &e->facts));
+    print_line(e, &e->stage, "%s", node_escape_stage_text(text, stage, &e->facts));
     switch (stage) {
     case NODE_ESCAPE_OPEN:
         return open_round(e);
@@ -302,15 +303,15 @@ static int act(struct escape *e)
     case NODE_ESCAPE_NOT_FINAL:
         break;
     }
-    return GO_ON;
+    return CONTINUE;
 }
 
 static int step(struct escape *e)
 {
     if (l1_rpc_head(e->l1.rpc, L1_LATEST, &e->l1.head) != TD_OK)
         return wait_for_l1(e);
-    const int code = td_hash_eq(&e->acted_at, &e->l1.head.hash) ? GO_ON : act(e);
-    return code == GO_ON ? follow_sender(e) : code;
+    const int code = td_hash_eq(&e->acted_at, &e->l1.head.hash) ? CONTINUE : act(e);
+    return code == CONTINUE ? follow_sender(e) : code;
 }
 
 /* ---- beginning and end */
@@ -414,8 +415,8 @@ static int work(struct escape *e)
                                                            .command = "escape"};
     int code = open_account(e);
     if (code == NODE_EXIT_OK)
-        while ((code = step(e)) == GO_ON)
-            (void)nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
+        while ((code = step(e)) == CONTINUE)
+            (void)nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
     if (code == NODE_EXIT_OK && cli->json)
         print_status(e);
     l1_proof_free(&e->proof);

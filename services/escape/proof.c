@@ -25,7 +25,7 @@ static enum td_error fail(struct node_escape_proof *p, enum td_error err, const 
 }
 
 /* Marks the proof's jobs in *o, which the caller frees. */
-static enum td_error look(struct node_escape_proof *p, struct prover_outlook *o)
+static enum td_error read_jobs(struct node_escape_proof *p, struct prover_outlook *o)
 {
     struct store_error error;
     if (prover_outlook_get(o, p->jobs, prover_now_ms(), &error) != TD_OK)
@@ -38,7 +38,7 @@ static enum td_error retry_failed(struct node_escape_proof *p)
 {
     struct prover_outlook o;
     struct store_error error;
-    enum td_error err = look(p, &o);
+    enum td_error err = read_jobs(p, &o);
     for (size_t i = 0; err == TD_OK && i < o.count; i++)
         if (o.lines[i].marked && o.lines[i].job.state == STORE_JOB_FAILED &&
             store_jobs_retry(p->jobs, o.lines[i].job.id, prover_now_ms(), &error) != TD_OK)
@@ -162,11 +162,11 @@ enum td_error node_escape_proof_begin(struct node_escape_proof *p, const struct 
 }
 
 /* TD_E_BUSY with the progress, unless a job has failed for good. */
-static enum td_error tell_progress(struct node_escape_proof *p)
+static enum td_error report_progress(struct node_escape_proof *p)
 {
     struct prover_outlook o;
     uint32_t all = 0, done = 0;
-    enum td_error err = look(p, &o);
+    enum td_error err = read_jobs(p, &o);
     for (size_t i = 0; err == TD_OK && i < o.count; i++) {
         const struct store_job *job = &o.lines[i].job;
         all += o.lines[i].marked;
@@ -220,7 +220,7 @@ enum td_error node_escape_proof_poll(struct node_escape_proof *p, const struct n
     if (err != TD_OK)
         return fail(p, err == TD_E_NOTFOUND ? err : TD_E_BUSY, "job store", error.text);
     if (job.state != STORE_JOB_DONE)
-        return tell_progress(p);
+        return report_progress(p);
     if (td_mem_arena_new(&arena, 2u * PROVER_CIRCUIT_PROOF_BYTES_MAX) != TD_OK)
         return fail(p, TD_E_NOMEM, "the proof", "out of memory");
     err = take(p, &job, &verifier, &arena, out);

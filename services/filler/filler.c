@@ -311,7 +311,7 @@ static int identify_chains(struct filler *f)
 
 static int run_round(struct filler *f)
 {
-    int code = filler_look(&f->l1);
+    int code = filler_poll(&f->l1);
     if (code == NODE_EXIT_OK && f->base.l1.up && f->l1.id == 0)
         code = identify_l1(f);
     if (code == NODE_EXIT_OK && f->base.l1.up)

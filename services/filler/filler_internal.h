@@ -161,7 +161,7 @@ void filler_pause(struct filler_worker *w, uint32_t ms);
 bool filler_read_code(struct layer *at, const struct td_addr *account, struct td_hash *hash,
                       size_t *len);
 /* Begins a round: clears the error, opens the outbox and reads the head. */
-int filler_look(struct filler_worker *w);
+int filler_poll(struct filler_worker *w);
 /* Does the layer's work as a source and as a destination, and publishes its report. */
 int filler_work(struct filler_worker *w);
 /* The body of a chain's thread; `worker` is its struct filler_worker. */

@@ -53,7 +53,7 @@ static enum filler_verdict enqueue(struct filler_worker *source, const struct fi
     if (offer == f->offers.count)
         return FILLER_NO_OFFER;
     enum filler_verdict verdict =
-        filler_judge_terms(c, &f->offers.list[offer].terms,
+        filler_check_terms(c, &f->offers.list[offer].terms,
                            c->order.destination == f->network.l1_id, filler_time_s(source));
     if (verdict != FILLER_ACCEPTED)
         return verdict;
@@ -162,7 +162,7 @@ static bool is_lost(struct filler_worker *w, const struct abi_order *order,
 }
 
 /* A stored fill of the same order is replaced by this one, and must not count against it. */
-static enum filler_verdict judge_amount(struct filler_worker *w, const struct filler_waiting *next,
+static enum filler_verdict check_amount(struct filler_worker *w, const struct filler_waiting *next,
                                         uint32_t index)
 {
     struct filler_fill *stored = index < w->count ? &w->fills[index] : NULL;
@@ -173,7 +173,7 @@ static enum filler_verdict judge_amount(struct filler_worker *w, const struct fi
                        w->fills, w->count);
     if (stored != NULL)
         stored->released = false;
-    return filler_judge_amount(&room, &next->candidate.order.amount);
+    return filler_check_amount(&room, &next->candidate.order.amount);
 }
 
 /* The gas limit also bounds the time that a recipient can make the endpoint spend. */
@@ -188,20 +188,20 @@ static enum filler_verdict simulate(struct filler_worker *w, const struct abi_or
     uint64_t gas;
     if (!layer_simulate(w->at, &trial, call->gas_max, "it needs too much gas", detail, &gas))
         return detail[0] != '\0' ? FILLER_FAILS : FILLER_STOPPED;
-    return filler_judge_gas(order, gas, &w->draft.prices);
+    return filler_check_gas(order, gas, &w->draft.prices);
 }
 
 /* FILLER_STOPPED: the layer has an error.  *to_contract is set with FILLER_ACCEPTED. */
-static enum filler_verdict judge(struct filler_worker *w, const struct filler_waiting *next,
-                                 uint32_t index, const struct l1_call *call, bool *to_contract,
-                                 char detail[LAYER_TEXT_BYTES])
+static enum filler_verdict check_order(struct filler_worker *w, const struct filler_waiting *next,
+                                       uint32_t index, const struct l1_call *call,
+                                       bool *to_contract, char detail[LAYER_TEXT_BYTES])
 {
     struct filler *f = w->f;
     const struct filler_candidate *c = &next->candidate;
     struct td_hash code;
     size_t code_bytes;
     struct abi_advance_orders_result record;
-    enum filler_verdict verdict = filler_judge_terms(c, &f->offers.list[next->offer].terms,
+    enum filler_verdict verdict = filler_check_terms(c, &f->offers.list[next->offer].terms,
                                                      filler_is_l1(w), filler_time_s(w));
     if (verdict != FILLER_ACCEPTED)
         return verdict;
@@ -212,7 +212,7 @@ static enum filler_verdict judge(struct filler_worker *w, const struct filler_wa
         return FILLER_TAKEN;
     if (!filler_read_funds(w, next->offer))
         return FILLER_STOPPED;
-    if ((verdict = judge_amount(w, next, index)) != FILLER_ACCEPTED)
+    if ((verdict = check_amount(w, next, index)) != FILLER_ACCEPTED)
         return verdict;
     if (is_lost(w, &c->order, detail))
         return FILLER_LOSS;
@@ -298,9 +298,9 @@ static bool consider(struct filler_worker *w, const struct filler_waiting *next)
         TD_ASSERT(td_wei_sub(&call.value, &c->order.amount, &c->order.fee) == TD_OK);
     struct filler_fill fill = {
         .order = c->order, .tx = c->tx, .stored_s = filler_wall_s(), .id = c->id, .sending = true};
-    enum filler_verdict verdict = index == FILLER_FILLS_MAX
-                                      ? FILLER_BUSY
-                                      : judge(w, next, index, &call, &fill.to_contract, detail);
+    enum filler_verdict verdict =
+        index == FILLER_FILLS_MAX ? FILLER_BUSY
+                                  : check_order(w, next, index, &call, &fill.to_contract, detail);
     if (verdict == FILLER_ACCEPTED)
         verdict = store_and_send(w, &fill, index, name, &call, detail);
     if (verdict != FILLER_STOPPED)

@@ -125,7 +125,7 @@ static bool is_ahead(uint64_t time_s, uint64_t now_s, uint64_t by_s)
     return time_s >= now_s && time_s - now_s >= by_s;
 }
 
-enum filler_verdict filler_judge_terms(const struct filler_candidate *candidate,
+enum filler_verdict filler_check_terms(const struct filler_candidate *candidate,
                                        const struct filler_offer *offer, bool on_l1, uint64_t now_s)
 {
     const struct abi_order *order = &candidate->order;
@@ -165,7 +165,7 @@ uint64_t filler_gas_max(const struct filler_prices *at)
     return repriced(FILL_GAS_MAX, FILL_SLOTS, at);
 }
 
-enum filler_verdict filler_judge_gas(const struct abi_order *order, uint64_t gas,
+enum filler_verdict filler_check_gas(const struct abi_order *order, uint64_t gas,
                                      const struct filler_prices *at)
 {
     const struct td_wei collecting = cost_of(collect_gas(at), at->gas_price);
@@ -209,7 +209,7 @@ struct filler_room filler_room_of(const struct filler_offer *offer,
     return room;
 }
 
-enum filler_verdict filler_judge_amount(const struct filler_room *room, const struct td_wei *amount)
+enum filler_verdict filler_check_amount(const struct filler_room *room, const struct td_wei *amount)
 {
     return td_wei_cmp(amount, &room->by_limit) > 0    ? FILLER_OVER_LIMIT
            : td_wei_cmp(amount, &room->available) > 0 ? FILLER_NO_FUNDS

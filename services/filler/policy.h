@@ -92,7 +92,7 @@ extern const struct filler_words FILLER_VERDICT_WORDS[FILLER_VERDICTS];
 
 /* Judges fee, fillBy and deadline of an order that the offer covers.  `now_s` is the time at the
  * destination. */
-enum filler_verdict filler_judge_terms(const struct filler_candidate *candidate,
+enum filler_verdict filler_check_terms(const struct filler_candidate *candidate,
                                        const struct filler_offer *offer, bool on_l1,
                                        uint64_t now_s);
 
@@ -107,7 +107,7 @@ struct filler_prices {
 uint64_t filler_gas_max(const struct filler_prices *at);
 /* Judges whether an order of ether pays for its fill with this estimate, and on L1 for collecting.
  * A token's fee does not compare with gas, so its offer has max_gas_price. */
-enum filler_verdict filler_judge_gas(const struct abi_order *order, uint64_t gas,
+enum filler_verdict filler_check_gas(const struct abi_order *order, uint64_t gas,
                                      const struct filler_prices *at);
 /* Returns the flat fee to show to clients: the offer's, or for ether what an ordinary fill costs if
  * that is more, with a quarter to spare for a rising price. */
@@ -149,7 +149,7 @@ struct filler_room filler_room_of(const struct filler_offer *offer,
                                   const struct filler_funds *funds, const struct filler_fill *fills,
                                   size_t count);
 /* Judges an order's amount. */
-enum filler_verdict filler_judge_amount(const struct filler_room *room,
+enum filler_verdict filler_check_amount(const struct filler_room *room,
                                         const struct td_wei *amount);
 
 /* Returns whether a fill has failed within the day before `now_s`. */

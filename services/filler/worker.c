@@ -219,7 +219,7 @@ static void publish(struct filler_worker *w)
     pthread_mutex_unlock(&f->lock);
 }
 
-int filler_look(struct filler_worker *w)
+int filler_poll(struct filler_worker *w)
 {
     struct layer *at = w->at;
     at->error[0] = '\0';
@@ -274,7 +274,7 @@ void *filler_run_chain(void *worker)
     struct filler_worker *w = worker;
     const bool source = is_source(w);
     while (!atomic_load(&w->f->ending)) {
-        int code = filler_look(w);
+        int code = filler_poll(w);
         if (code == NODE_EXIT_OK)
             code = filler_work(w);
         if (code != NODE_EXIT_OK) {

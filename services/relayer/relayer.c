@@ -100,25 +100,25 @@ static int identify(struct relayer *r, struct relayer_chain *chain)
     return code;
 }
 
-static int look(struct relayer *r, struct layer *at, struct relayer_sending *sending)
+static int poll_layer(struct relayer *r, struct layer *at, struct relayer_sending *sending)
 {
     const int code = multichain_open(&r->base, at);
     if (at->txmgr.sender != NULL)
-        relayer_look(r, at, sending);
+        relayer_poll(r, at, sending);
     return code;
 }
 
-static int look_at_all(struct relayer *r)
+static int poll_all(struct relayer *r)
 {
     r->base.l1.error[0] = '\0';
-    int code = look(r, &r->base.l1, &r->l1);
+    int code = poll_layer(r, &r->base.l1, &r->l1);
     for (uint32_t i = 0; i < r->base.count && code == NODE_EXIT_OK; i++) {
         struct relayer_chain *chain = &r->chains[i];
         chain->at.error[0] = '\0';
         if (chain->at.id == 0 && r->base.l1.up)
             code = identify(r, chain);
         if (code == NODE_EXIT_OK && chain->at.id != 0)
-            code = look(r, &chain->at, &chain->sending);
+            code = poll_layer(r, &chain->at, &chain->sending);
     }
     return code;
 }
@@ -127,7 +127,7 @@ static int look_at_all(struct relayer *r)
 static int run_round(struct relayer *r, const struct layer **blocked)
 {
     r->busy = r->hurry = false;
-    const int code = look_at_all(r);
+    const int code = poll_all(r);
     if (code != NODE_EXIT_OK)
         return code;
     for (uint32_t i = 0; i < r->base.count; i++)

@@ -59,7 +59,7 @@ bool relayer_send(struct relayer *r, struct relayer_chain *chain, enum relayer_a
     return true;
 }
 
-void relayer_look(struct relayer *r, struct layer *at, struct relayer_sending *sending)
+void relayer_poll(struct relayer *r, struct layer *at, struct relayer_sending *sending)
 {
     const struct l1_sender_state *state = &at->txmgr.state;
     sending->idle = false;

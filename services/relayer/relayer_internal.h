@@ -110,7 +110,7 @@ struct td_writer relayer_calldata(struct relayer *r);
 bool relayer_send(struct relayer *r, struct relayer_chain *chain, enum relayer_act act,
                   const struct l1_call *call, uint64_t max_gas, char refusal[LAYER_TEXT_BYTES]);
 /* Read the layer's head and drive its transactions; sets `up` and *sending. */
-void relayer_look(struct relayer *r, struct layer *at, struct relayer_sending *sending);
+void relayer_poll(struct relayer *r, struct layer *at, struct relayer_sending *sending);
 
 /* ---- relayer_scan.c: read the source's newly final transfers, and drop finished ones */
 

@@ -20,7 +20,7 @@ static void account(struct settle *s, const struct l1_sender_state *sender)
     *until = *until < now + DAY_S ? *until : now + DAY_S;
 }
 
-static bool yields(struct settle *s, const char *deadline)
+static bool deadline_overrides(struct settle *s, const char *deadline)
 {
     if (deadline != NULL) {
         settle_warn(s, NODE_T_BUDGET_EXCEEDED, "l1.daily_budget_gwei is exceeded", deadline);
@@ -51,11 +51,11 @@ void settle_budget_step(struct settle *s)
     /* Fees count once they are final. */
     const bool covered = sender.open == 0 && s->l1.head.time >= s->told.budget_until_s;
     const bool waiting = (s->programs != NULL ? s->now.proven : s->now.committed) < closed;
-    if (s->hurry ||
-        (waiting && !commits && !proves && (covered || yields(s, settle_proof_deadline(s)))))
+    if (s->hurry || (waiting && !commits && !proves &&
+                     (covered || deadline_overrides(s, settle_proof_deadline(s)))))
         b->commit_end = b->prove_end = closed;
     else if (!commits && s->now.committed < closed &&
-             (covered || yields(s, settle_commit_deadline(s))))
+             (covered || deadline_overrides(s, settle_commit_deadline(s))))
         b->commit_end = closed;
 }
 

@@ -81,8 +81,8 @@ static bool send_attested(struct settle *s, struct settle_offer *o,
 }
 
 /* True: the batch is to be published. */
-static bool give_up(struct settle *s, const struct settle_offer *o,
-                    const struct node_da_tally *tally, uint32_t needed)
+static bool falls_back(struct settle *s, const struct settle_offer *o,
+                       const struct node_da_tally *tally, uint32_t needed)
 {
     struct settle_validium *v = &s->validium;
     const uint64_t wait_ms = settle_option_ms(s, NODE_OPT_DA_FALLBACK_AFTER);
@@ -133,7 +133,7 @@ bool settle_must_publish(struct settle *s, struct settle_offer *o,
     const struct node_da_tally *tally = node_da_collect(v->collector, &offer);
     const uint32_t needed = node_l1_committee_quorum(&committee);
     if (tally->signed_count < needed)
-        return give_up(s, o, tally, needed);
+        return falls_back(s, o, tally, needed);
     if (off.count > 0 && !c->attested_in_vain) {
         c->attestations = tally->cert;
         set_attesters(c, needed);
@@ -143,5 +143,5 @@ bool settle_must_publish(struct settle *s, struct settle_offer *o,
     if (off.count == 0 && send_attested(s, o, cert, &tally->cert, needed))
         return false;
     struct node_da_tally refused = {.why = "L1 refuses the commit with those of the committee"};
-    return give_up(s, o, &refused, needed);
+    return falls_back(s, o, &refused, needed);
 }

@@ -49,7 +49,7 @@ static enum td_error read_batch(struct settle_escape *e, uint64_t number,
 }
 
 /* Without a beneficiary, so that all daemons prove one statement. */
-static enum td_error accuse(struct settle_escape *e)
+static enum td_error begin_fault_proof(struct settle_escape *e)
 {
     char archive[NODE_PATH_BYTES];
     memset(&e->parent, 0, sizeof e->parent);
@@ -72,7 +72,7 @@ static enum td_error check_next(struct settle_escape *e)
     if (err != TD_OK)
         return err;
     if (e->theirs.escape && !td_hash_eq(&e->ours.hash, &e->theirs.batch.hash))
-        return accuse(e);
+        return begin_fault_proof(e);
     if (e->theirs.escape)
         TD_LOG(e->place.log, TD_LOG_INFO, "settle", "an escape batch is true",
                TD_LOG_U64("batch", e->next));
@@ -116,7 +116,7 @@ static struct settle_escape *make(const struct settle *s)
     return e;
 }
 
-static void acquit(struct settle_escape *e)
+static void drop_fault_proof(struct settle_escape *e)
 {
     e->is_false = false;
     l1_proof_free(&e->proof);
@@ -137,7 +137,7 @@ static bool compare(struct settle *s, struct settle_escape *e)
         return false;
     e->compared_block = s->l1.head.number;
     if (!td_hash_eq(&hash, e->is_false ? &e->theirs.batch.hash : &e->checked)) {
-        acquit(e);
+        drop_fault_proof(e);
         e->next = s->now.finalized;
     }
     return true;

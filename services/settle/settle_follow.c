@@ -26,8 +26,8 @@ bool settle_is_stale(const struct settle *s, uint64_t block)
 
 /* Are L1's first `count` batches this chain's?  The last one's hash covers all; fills *b with it.
  */
-static enum settle_whose whose(const struct settle *s, const struct node_l1_at *at, uint64_t count,
-                               struct node_archive_batch *b)
+static enum settle_whose compare_batches(const struct settle *s, const struct node_l1_at *at,
+                                         uint64_t count, struct node_archive_batch *b)
 {
     const uint64_t number = count - 1;
     struct td_hash there;
@@ -70,12 +70,13 @@ static void follow(struct settle *s)
     /* In this order, since the node may close a batch in between. */
     const uint64_t finalized = closed_here(s, s->now.finalized, t->batches.finalized);
     const uint64_t proven = closed_here(s, s->now.proven, t->batches.proven);
-    if (proven != t->batches.proven && whose(s, &s->l1, proven, &b) == SETTLE_OURS) {
+    if (proven != t->batches.proven && compare_batches(s, &s->l1, proven, &b) == SETTLE_OURS) {
         t->batches.proven = proven;
         t->last_block.proven = b.closed.last_block;
         raise_to(&t->safe_block, b.closed.last_block);
     }
-    if (finalized != t->batches.finalized && whose(s, &s->l1, finalized, &b) == SETTLE_OURS) {
+    if (finalized != t->batches.finalized &&
+        compare_batches(s, &s->l1, finalized, &b) == SETTLE_OURS) {
         t->batches.finalized = finalized;
         t->last_block.finalized = b.closed.last_block;
         t->final_state = b.closed.post_state;
@@ -83,7 +84,7 @@ static void follow(struct settle *s)
     if (v->committed == SETTLE_UNKNOWN || s->l1.head.number - v->compared_block >= COMPARE_BLOCKS ||
         (v->committed == SETTLE_FOREIGN && s->era.number > 0 &&
          settle_is_stale(s, v->compared_block))) {
-        v->committed = whose(s, &s->l1, s->now.committed, &b);
+        v->committed = compare_batches(s, &s->l1, s->now.committed, &b);
         v->compared_block = s->l1.head.number;
     }
     if (v->committed != SETTLE_FOREIGN) {
@@ -111,7 +112,7 @@ static void read_final_counts(struct settle *s)
         const uint64_t most = proven < sure.proven && proven > 0 ? proven - 1 : proven;
         const uint64_t finalized = sure.finalized < most ? sure.finalized : most;
         if ((proven != v->sure_proven || finalized != v->sure_finalized) &&
-            whose(s, &at, proven, &b) != SETTLE_OURS)
+            compare_batches(s, &at, proven, &b) != SETTLE_OURS)
             return;
         if (proven == sure.proven)
             v->final_read = at.head.hash;

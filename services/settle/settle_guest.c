@@ -23,7 +23,7 @@ struct repair {
 };
 
 /* A repair adds its entry first, and then resumes chains.  TD_E_EXISTS: one is found. */
-static enum td_error see_repair(void *ctx, const struct abi_timelock_call_scheduled_event *call)
+static enum td_error on_repair(void *ctx, const struct abi_timelock_call_scheduled_event *call)
 {
     struct repair *r = ctx;
     struct abi_verifier_hub_add_args add;
@@ -53,7 +53,7 @@ bool settle_read_guest(struct settle *s, uint32_t version, enum node_guest *out)
         return false;
     r.chosen = *out;
     if (*out != NODE_GUEST_NEWEST && s->now.frozen != 0 &&
-        node_l1_each_pending(&s->l1, chain, REPAIR_PAGES, see_repair, &r) == TD_E_EXISTS)
+        node_l1_each_pending(&s->l1, chain, REPAIR_PAGES, on_repair, &r) == TD_E_EXISTS)
         *out = r.added;
     return true;
 }

@@ -134,7 +134,7 @@ static void find_cursor(struct settle *s, struct settle_rewards *r, uint64_t num
         begin_search(s, number);
 }
 
-static void look(struct settle *s, struct settle_rewards *r)
+static void poll_rewards(struct settle *s, struct settle_rewards *r)
 {
     uint64_t next = 0, end;
     r->read_block = s->l1.head.number;
@@ -161,7 +161,7 @@ void settle_reward(struct settle *s)
     if (r->search != NULL && r->search->ended)
         end_search(s, r);
     if (s->hurry || settle_is_stale(s, r->read_block))
-        look(s, r);
+        poll_rewards(s, r);
     struct settle_offer o = {.kind = NODE_L1_REWARD, .batch = r->last, .call.to = r->contract};
     snprintf(o.name, sizeof o.name, "%s %" PRIu64, node_l1_call_name(o.kind), r->proof);
     if (r->cursor_len == 0 || !l1_sender_may_try(s->txmgr.sender, o.name))

@@ -235,7 +235,7 @@ static int look_up(struct l1_txmgr *m, const char *name, struct l1_progress *now
                                                 : fail_io(m, err, l1_sender_why(m->sender));
 }
 
-static int fail_poor(struct l1_txmgr *m, const char *what)
+static int fail_underfunded(struct l1_txmgr *m, const char *what)
 {
     char shortfall[L1_SHORTFALL_BYTES], amount[L1_SHORTFALL_BYTES];
     const struct l1_sender_state *s = &m->state;
@@ -248,8 +248,8 @@ static int fail_poor(struct l1_txmgr *m, const char *what)
 
 /* Give up, or say what is waited for and pause.  What is wrong is an error after `patience_s`, and
  * an ordinary wait is not worth a line until then. */
-static int bear(struct l1_txmgr *m, const char *what, const struct l1_progress *now,
-                uint64_t patience_s)
+static int wait_or_fail(struct l1_txmgr *m, const char *what, const struct l1_progress *now,
+                        uint64_t patience_s)
 {
     char account[TD_ADDR_TEXT_BYTES], tx[TD_HASH_TEXT_BYTES], reason[L1_REVERT_TEXT_BYTES];
     const bool poor = m->state.poor && !m->config.waits_for_funds;
@@ -259,7 +259,7 @@ static int bear(struct l1_txmgr *m, const char *what, const struct l1_progress *
     m->wrong_s = !poor && !refused ? 0 : m->wrong_s != 0 ? m->wrong_s : l1_now_s();
     const bool lasts = m->wrong_s != 0 && l1_now_s() - m->wrong_s >= patience_s;
     if (lasts && poor)
-        return fail_poor(m, what);
+        return fail_underfunded(m, what);
     if (lasts && now->too_large)
         return fail(m, NODE_EXIT_CHECK_FAILED,
                     "%s\nIf the limit is the endpoint's, run this again with another one",
@@ -295,7 +295,7 @@ static int bear(struct l1_txmgr *m, const char *what, const struct l1_progress *
 
 int l1_txmgr_pause(struct l1_txmgr *m, const char *what, const struct l1_progress *now)
 {
-    return bear(m, what, now, L1_PATIENCE_S);
+    return wait_or_fail(m, what, now, L1_PATIENCE_S);
 }
 
 int l1_txmgr_await(struct l1_txmgr *m, const char *name, const char *what, enum l1_stage goal,
@@ -359,7 +359,7 @@ int l1_txmgr_send(struct l1_txmgr *m, const char *name, const char *what,
         if (premature && m->state.nonces == 0 && l1_sender_resubmit(m->sender) != TD_OK)
             return fail_io(m, TD_E_IO, l1_sender_why(m->sender));
         premature = refused && m->state.nonces > 0;
-        code = end->stage == L1_STAGE_FINISHED ? L1_TXMGR_AGAIN : bear(m, what, end, 0);
+        code = end->stage == L1_STAGE_FINISHED ? L1_TXMGR_AGAIN : wait_or_fail(m, what, end, 0);
         code = code == L1_TXMGR_AGAIN ? NODE_EXIT_OK : code;
     }
     return code;
@@ -373,7 +373,7 @@ int l1_txmgr_drain(struct l1_txmgr *m)
     do
         code = l1_txmgr_step(m, NULL);
     while (code == NODE_EXIT_OK && m->state.open > 0 &&
-           (code = bear(m, "what an earlier run has sent", &(struct l1_progress){0}, 0)) ==
+           (code = wait_or_fail(m, "what an earlier run has sent", &(struct l1_progress){0}, 0)) ==
                L1_TXMGR_AGAIN);
     return code;
 }

@@ -191,7 +191,8 @@ static bool is_stale(struct l1_freshness *f, struct l1_rpc *r, const struct l1_h
            !(identify(f, r) && f->development);
 }
 
-static enum td_error judge(struct l1_freshness *f, struct l1_rpc *r, const struct l1_head *head)
+static enum td_error check_head(struct l1_freshness *f, struct l1_rpc *r,
+                                const struct l1_head *head)
 {
     if (is_rewound(f, r, head))
         (void)snprintf(f->behind, sizeof f->behind,
@@ -227,7 +228,7 @@ enum td_error l1_rpc_head(struct l1_rpc *r, enum l1_tag tag, struct l1_head *out
     if (err == TD_OK && f->enabled && tag == L1_FINALIZED)
         remember(f, r, &head);
     if (err == TD_OK && f->enabled && tag == L1_LATEST)
-        err = judge(f, r, &head);
+        err = check_head(f, r, &head);
     if (err == TD_OK)
         *out = head;
     return err;

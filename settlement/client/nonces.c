@@ -71,7 +71,8 @@ static enum td_error ask_pending(struct l1_rpc *r, const struct td_addr *account
 }
 
 /* Bit i: endpoint i reports at least this. */
-static uint32_t reaching(struct l1_rpc *r, const uint64_t numbers[L1_ENDPOINTS_MAX], uint64_t least)
+static uint32_t endpoints_at_least(struct l1_rpc *r, const uint64_t numbers[L1_ENDPOINTS_MAX],
+                                   uint64_t least)
 {
     uint32_t set = 0;
     for (uint32_t i = 0; i < l1_rpc_count(r); i++)
@@ -87,8 +88,8 @@ enum td_error l1_pool_nonce(struct l1_rpc *r, const struct td_addr *account, uin
     const enum td_error err = ask_pending(r, account, nonces, &blind);
     *out = 0;
     for (uint32_t i = 0; i < L1_ENDPOINTS_MAX; i++)
-        if (nonces[i] > *out &&
-            (uint32_t)__builtin_popcount(reaching(r, nonces, nonces[i])) >= l1_rpc_quorum(r))
+        if (nonces[i] > *out && (uint32_t)__builtin_popcount(
+                                    endpoints_at_least(r, nonces, nonces[i])) >= l1_rpc_quorum(r))
             *out = nonces[i];
     return err;
 }
@@ -108,7 +109,7 @@ enum td_error l1_pool_is_foreign(struct l1_rpc *r, const struct td_addr *account
     uint32_t blind = 0;
     memset(nonces, 0xff, sizeof nonces);
     enum td_error err = occupied ? TD_OK : ask_pending(r, account, nonces, &blind);
-    *showing = reaching(r, nonces, nonce + 1u);
+    *showing = endpoints_at_least(r, nonces, nonce + 1u);
     while (err == TD_OK && *showing != 0 && count-- > 0) {
         char hash[TD_HASH_TEXT_BYTES], params[TD_HASH_TEXT_BYTES + 4u];
         td_hash_print(hash, &ours[count]);
@@ -119,7 +120,7 @@ enum td_error l1_pool_is_foreign(struct l1_rpc *r, const struct td_addr *account
         if (err == TD_E_IO &&
             (l1_rpc_cause(r) == L1_CAUSE_BEHIND || !are_enough(r, *showing, blind)))
             err = TD_OK;
-        *showing &= ~reaching(r, known, 1);
+        *showing &= ~endpoints_at_least(r, known, 1);
     }
     *foreign = are_enough(r, *showing, blind);
     return err;

@@ -15,7 +15,7 @@
 #define REFUSED_FIRST_MS 4000u
 #define REFUSED_MOST_MS 60000u
 /* A revert is reported from this pause on: the first ones are races with other senders. */
-#define REFUSED_TOLD_MS 16000u
+#define REFUSED_REPORT_MS 16000u
 /* Blocks between steps while transactions only wait for finality. */
 #define FINALITY_BLOCKS 4u
 /* With the head unchanged, between steps while something is to be sent. */
@@ -286,7 +286,7 @@ static void report_refused(struct l1_sender *s, const struct refused *r, const c
     char text[L1_REVERT_TEXT_BYTES];
     if (r->too_large)
         obstruct(s, L1_OBSTACLE_TOO_LARGE, "%s is too large for L1: %s", key, r->text);
-    else if (r->wait_ms >= REFUSED_TOLD_MS)
+    else if (r->wait_ms >= REFUSED_REPORT_MS)
         obstruct(s, L1_OBSTACLE_REVERTS, "L1 would revert %s: %s", key,
                  l1_revert_text(text, r->reason));
 }
@@ -783,7 +783,7 @@ enum td_error l1_sender_step(struct l1_sender *s)
 }
 
 /* No step is made: what the last one found still holds, whatever other calls have said since. */
-static enum td_error as_before(struct l1_sender *s)
+static enum td_error last_result(struct l1_sender *s)
 {
     if (s->last == TD_OK || s->last == TD_E_BUSY)
         s->error.text[0] = '\0';
@@ -793,7 +793,7 @@ static enum td_error as_before(struct l1_sender *s)
 enum td_error l1_sender_poll(struct l1_sender *s)
 {
     return s->changed || l1_pace_due(&s->pace, l1_sender_now_ms(s)) ? l1_sender_step(s)
-                                                                    : as_before(s);
+                                                                    : last_result(s);
 }
 
 enum td_error l1_sender_follow(struct l1_sender *s, const struct l1_head *head)
@@ -813,7 +813,7 @@ enum td_error l1_sender_follow(struct l1_sender *s, const struct l1_head *head)
     if (!s->changed && s->stepped_ms != 0 &&
         !(moved && head->number - s->stepped_block >= blocks) &&
         !(urgent && l1_sender_now_ms(s) - s->stepped_ms >= RETRY_MS))
-        return as_before(s);
+        return last_result(s);
     begin_step(s);
     return step_at(s, head);
 }

@@ -182,7 +182,7 @@ static bool read_failure(struct answer *a, const json_t *error)
     a->rank = L1_ESTIMATE_REVERTS;
     if (failed && mentions(text, "revert")) /* the rest is a contract's own text */
         return true;
-    if (mentions(text, FUNDS) || mentions(text, FEE_LOW)) /* weigh_funds tells them apart */
+    if (mentions(text, FUNDS) || mentions(text, FEE_LOW)) /* check_funds tells them apart */
         a->rank = L1_ESTIMATE_FUNDS;
     else if (mentions(text, "gas required exceeds|out of gas|intrinsic gas|floor data gas") ||
              mentions(text, GAS_HIGH) || mentions(text, OVERSIZED))
@@ -414,7 +414,7 @@ static enum td_error estimate_with(struct l1_rpc *r, const struct l1_rpc_call *c
  * if it were too large, without a reason, or in an inner call.  *out, the estimate without fees,
  * has passed or lacks only the value; `priced` has failed with these `words`.  The balance decides,
  * and a state override gives the gas where the endpoints take one. */
-static enum td_error weigh_funds(struct l1_rpc *r, const struct l1_rpc_call *call,
+static enum td_error check_funds(struct l1_rpc *r, const struct l1_rpc_call *call,
                                  const struct l1_fees *fees, const struct l1_head *at,
                                  const struct l1_estimate *priced, const char *words,
                                  struct l1_estimate *out)
@@ -475,7 +475,7 @@ enum td_error l1_rpc_estimate(struct l1_rpc *r, const struct l1_rpc_call *call,
     other = *out;
     err = estimate_with(r, call, &NO_FEES, at, out);
     if (err == TD_OK && (out->result == L1_ESTIMATE_OK || out->result == L1_ESTIMATE_FUNDS))
-        err = weigh_funds(r, call, &fees, at, &other, words, out);
+        err = check_funds(r, call, &fees, at, &other, words, out);
     /* Some clients give the reason only to eth_call. */
     if (err == TD_OK && out->result == L1_ESTIMATE_REVERTS && !l1_revert_has_reason(out->reason) &&
         simulate(r, call, &fees, at, &other) == TD_OK)

@@ -59,7 +59,7 @@ static void wake_ready(void)
     }
 }
 
-static void ring_alarms(void)
+static void fire_alarms(void)
 {
     simk->next_alarm_ns = SIMK_NEVER;
     for (uint32_t i = 1; i < SIMK_PROCESSES_MAX; i++) {
@@ -73,7 +73,7 @@ static void ring_alarms(void)
     }
 }
 
-static uint32_t give_up(enum simk_news news, const char *why)
+static uint32_t stop_simulation(enum simk_news news, const char *why)
 {
     (void)snprintf(simk->why, sizeof simk->why, "%s", why);
     simk_report(news);
@@ -101,10 +101,10 @@ uint32_t simk_choose(void)
 {
     uint16_t able[SIMK_THREADS_MAX];
     if (simk->root_has_ended)
-        return give_up(SIMK_ROOT_KILLED, "");
+        return stop_simulation(SIMK_ROOT_KILLED, "");
     while (simk->now_ns <= simk->settings.limit_ns) {
         if (simk->next_alarm_ns <= simk->now_ns)
-            ring_alarms();
+            fire_alarms();
         if (simk->may_be_ready)
             wake_ready();
         uint64_t next_ns = simk->next_alarm_ns;
@@ -112,11 +112,11 @@ uint32_t simk_choose(void)
         if (count > 0)
             return able[td_splitmix64(&simk->schedule) % count];
         if (next_ns == SIMK_NEVER)
-            return give_up(SIMK_HANGS, "every thread waits, and none has a timeout");
+            return stop_simulation(SIMK_HANGS, "every thread waits, and none has a timeout");
         simk->now_ns = next_ns;
     }
     simk->now_ns = simk->settings.limit_ns;
-    return give_up(SIMK_HANGS, "the virtual time of --limit is over");
+    return stop_simulation(SIMK_HANGS, "the virtual time of --limit is over");
 }
 
 void simk_hand_over(uint32_t thread)
@@ -247,7 +247,7 @@ bool simk_has_ended(int pid, bool waits)
 }
 
 /* Returns the process id that adopts the children of a process with this parent. */
-static int adopter(int parent)
+static int reaper_of(int parent)
 {
     uint32_t i = simk_process_find(parent);
     while (i != 0 && !simk->processes[i].is_subreaper)
@@ -258,7 +258,7 @@ static int adopter(int parent)
 void simk_process_remove(uint32_t process)
 {
     const int pid = simk->processes[process].pid, parent = simk->processes[process].parent;
-    const int new_parent = adopter(parent);
+    const int new_parent = reaper_of(parent);
     for (uint32_t i = simk->thread_end; i-- > 0;)
         if (simk->threads[i].process == process)
             simk_thread_remove(i);

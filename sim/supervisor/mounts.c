@@ -116,7 +116,7 @@ static bool close_proc(void)
            make_read_only(SIMV_ROOT "/proc", true);
 }
 
-static bool furnish_disk(const struct simv_options *o)
+static bool populate_disk(const struct simv_options *o)
 {
     static const char *const FOLDERS[] = {SIMV_DISK SIMK_KEPT, SIMV_DISK "/home", SIMV_DISK "/tmp",
                                           SIMV_DISK "/shm"};
@@ -149,7 +149,7 @@ int simv_mount_root(const struct simv_options *options)
         !mount_new("proc", SIMV_ROOT "/proc", NULL, &s->proc_device) ||
         !mount_new("tmpfs", SIMV_DISK, DISK_OPTIONS, &s->disk_device) ||
         !describe_machine(options->cores) || !close_proc() || !show_host() ||
-        !furnish_disk(options) || !make_read_only(SIMV_ROOT, false))
+        !populate_disk(options) || !make_read_only(SIMV_ROOT, false))
         return simv_fail(
             NODE_EXIT_UNAVAILABLE, "cannot mount the simulated file system: %s\n%s",
             strerror(errno),

@@ -19,11 +19,11 @@
 #include "sim/kernel/raw.h"
 #include "sim/supervisor/supervisor_internal.h"
 
-#define LOOK_NS (50 * SIMK_MS)
+#define POLL_NS (50 * SIMK_MS)
 /* A thread that holds the turn and sleeps at so many looks in a row will not wake. */
-#define BLOCKED_LOOKS 100u
+#define BLOCKED_POLLS 100u
 #define VARIABLES_MAX 256u
-#define GOES_ON (-1)
+#define RUNNING (-1)
 
 struct supervisor {
     const struct simv_options *options;
@@ -31,7 +31,7 @@ struct supervisor {
     pid_t debugger; /* 0: none runs */
     /* When the count of calls last changed. */
     uint64_t calls, cpu_ns;
-    uint32_t sleeping_looks;
+    uint32_t sleeping_polls;
 };
 
 /* ---- the first process */
@@ -70,7 +70,7 @@ static int start(const struct simv_options *o)
     const pid_t pid = fork();
     if (pid == 0)
         become_program(o);
-    return pid > 0 ? GOES_ON : simv_fail(NODE_EXIT_IO, "fork: %s", strerror(errno));
+    return pid > 0 ? RUNNING : simv_fail(NODE_EXIT_IO, "fork: %s", strerror(errno));
 }
 
 /* ---- ends */
@@ -111,7 +111,7 @@ static int reap(struct supervisor *s)
         if (pid == simk->root_pid || (s->debugger == 0 && s->shared->is_debugging))
             return code;
     }
-    return GOES_ON;
+    return RUNNING;
 }
 
 static void end_process(void)
@@ -139,11 +139,11 @@ static int serve(struct supervisor *s, enum simk_news news)
         if (s->options->trace >= 0 && !simv_trace_write(s->options->trace))
             return simv_fail(NODE_EXIT_IO, "--trace: %s", strerror(errno));
         simk_hand_over(simk->turn);
-        return GOES_ON;
+        return RUNNING;
     case SIMK_BREAKPOINT:
         s->shared->is_debugging = true;
         s->debugger = simv_start_debugger();
-        return s->debugger > 0 ? GOES_ON : simv_fail(NODE_EXIT_IO, "fork: %s", strerror(errno));
+        return s->debugger > 0 ? RUNNING : simv_fail(NODE_EXIT_IO, "fork: %s", strerror(errno));
     case SIMK_UNAVAILABLE:
     case SIMK_UNSUPPORTED:
     case SIMK_HANGS:
@@ -153,7 +153,7 @@ static int serve(struct supervisor *s, enum simk_news news)
         break;
     }
     const int code = reap(s);
-    if (code == GOES_ON)
+    if (code == RUNNING)
         simk_hand_over(simk_choose());
     return code;
 }
@@ -183,16 +183,16 @@ static int watch(struct supervisor *s)
     if (s->debugger != 0) {
         siginfo_t ended = {0};
         (void)waitid(P_PID, (id_t)s->debugger, &ended, WEXITED | WNOHANG | WNOWAIT);
-        return ended.si_pid != 0 ? reap(s) : GOES_ON;
+        return ended.si_pid != 0 ? reap(s) : RUNNING;
     }
     if (calls != s->calls || cpu_ns < s->cpu_ns) {
         *s = (struct supervisor){s->options, s->shared, .calls = calls, .cpu_ns = cpu_ns};
-        return GOES_ON;
+        return RUNNING;
     }
-    s->sleeping_looks = state_of(pid, tid) == 'S' ? s->sleeping_looks + 1u : 0;
-    return s->sleeping_looks > BLOCKED_LOOKS          ? simv_report_block()
+    s->sleeping_polls = state_of(pid, tid) == 'S' ? s->sleeping_polls + 1u : 0;
+    return s->sleeping_polls > BLOCKED_POLLS          ? simv_report_block()
            : cpu_ns - s->cpu_ns > s->options->spin_ns ? simv_report_spin(cpu_ns - s->cpu_ns)
-                                                      : GOES_ON;
+                                                      : RUNNING;
 }
 
 /* ---- the run */
@@ -235,8 +235,8 @@ int simv_supervise(const struct simv_options *options, struct simv_shared *share
 {
     struct supervisor s = {.options = options, .shared = shared};
     int code = start(options);
-    while (code == GOES_ON) {
-        SYS(futex, &simk->news, FUTEX_WAIT, SIMK_NO_NEWS, &(struct timespec){.tv_nsec = LOOK_NS});
+    while (code == RUNNING) {
+        SYS(futex, &simk->news, FUTEX_WAIT, SIMK_NO_NEWS, &(struct timespec){.tv_nsec = POLL_NS});
         const enum simk_news news =
             __atomic_exchange_n(&simk->news, SIMK_NO_NEWS, __ATOMIC_ACQUIRE);
         simv_output_copy();

@@ -29,7 +29,7 @@ static bool all_above(const struct testnet_live *l, uint64_t height)
 
 int up_wait_blocks(struct up *u, struct testnet_live *l)
 {
-    uint64_t begin = td_clock_mono_ns(&l->clock), told = begin, before = UINT64_MAX;
+    uint64_t begin = td_clock_mono_ns(&l->clock), printed = begin, before = UINT64_MAX;
     const uint32_t all = testnet_count(&u->net), slowdown = testnet_slowdown(&u->net);
     const uint32_t patience_ms = FIRST_BLOCK_MS * slowdown;
     char text[80];
@@ -43,8 +43,8 @@ int up_wait_blocks(struct up *u, struct testnet_live *l)
             break;
         uint64_t now = td_clock_mono_ns(&l->clock);
         late = now - begin > patience_ms * UINT64_C(1000000);
-        if (now - told >= PROGRESS_NS) {
-            told = now;
+        if (now - printed >= PROGRESS_NS) {
+            printed = now;
             snprintf(text, sizeof text,
                      "… %" PRIu32 " of %" PRIu32 " nodes answer, height %" PRIu64, all - l->faults,
                      all, l->final);
@@ -91,7 +91,7 @@ int up_wait_deployment(struct up *u, const struct testnet *t)
     const uint64_t begin = td_clock_mono_ns(&clock);
     char log[NODE_PATH_BYTES];
     testnet_service_log(log, t, TESTNET_DEPLOY);
-    for (uint64_t told = begin; !u->stop && testnet_alive(&t->services[TESTNET_DEPLOY]);) {
+    for (uint64_t printed = begin; !u->stop && testnet_alive(&t->services[TESTNET_DEPLOY]);) {
         const uint64_t now = td_clock_mono_ns(&clock);
         if (u->service_reaped[TESTNET_L1]) {
             up_progress_clear(u);
@@ -104,8 +104,8 @@ int up_wait_deployment(struct up *u, const struct testnet *t)
                           log);
             break;
         }
-        if (now - told >= PROGRESS_NS) {
-            told = now;
+        if (now - printed >= PROGRESS_NS) {
+            printed = now;
             if (!t->upgrades && !t->hurries && is_started(t))
                 break;
             show_deployment(u, log);

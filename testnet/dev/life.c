@@ -193,7 +193,7 @@ enum td_error dev_snapshot(struct dev *d, uint64_t *id)
     return err;
 }
 
-static void went_back(struct dev *d, const struct dev_txs *pool)
+static void after_revert(struct dev *d, const struct dev_txs *pool)
 {
     const uint64_t head = dev_chain_head(&d->chain);
     dev_plan_changed(d);
@@ -213,7 +213,7 @@ bool dev_revert(struct dev *d, uint64_t id)
     *next_base_fee(d) = s->base_fee;
     d->plan = s->plan;
     d->plan.ahead -= (int64_t)dev_system_time() - (int64_t)s->taken_s;
-    went_back(d, &s->pool);
+    after_revert(d, &s->pool);
     forget_snapshots(d, i);
     return true;
 }
@@ -228,7 +228,7 @@ enum td_error dev_rollback(struct dev *d, uint64_t height)
         forget_snapshots(d, d->snapshot_count - 1u);
     dev_chain_cut(&d->chain, height, d->chain.changes.count);
     d->plan.ahead = (int64_t)dev_head_time(d) - (int64_t)dev_system_time();
-    went_back(d, &pool);
+    after_revert(d, &pool);
     free(pool.items);
     return TD_OK;
 }

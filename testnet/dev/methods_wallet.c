@@ -240,7 +240,7 @@ static bool fill(struct node_rpc_call *c, struct exec_tx *tx, bool sends)
     return fill_gas(c, tx, in, sends);
 }
 
-static bool judge(struct node_rpc_call *c, const struct exec_tx *tx, enum exec_tx_verdict v)
+static bool check_verdict(struct node_rpc_call *c, const struct exec_tx *tx, enum exec_tx_verdict v)
 {
     if (v != EXEC_TX_OK)
         node_rpc_fail(c, NODE_RPC_SERVER, "%s", node_rpc_verdict_text(v, tx, tx->gas_limit));
@@ -259,8 +259,8 @@ static bool encode(struct node_rpc_call *c, struct exec_tx *tx, struct td_bytes 
     exec_tx_encode(&w, tx);
     *raw = td_bytes_of(bytes, w.len);
     if (w.err != TD_OK || td_arena_left(arena) < EXEC_TX_ARENA_BYTES(w.len))
-        return judge(c, tx, EXEC_TX_SIZE);
-    const bool good = judge(c, tx, exec_tx_decode(tx, arena, *raw, 0));
+        return check_verdict(c, tx, EXEC_TX_SIZE);
+    const bool good = check_verdict(c, tx, exec_tx_decode(tx, arena, *raw, 0));
     tx->sender = sender;
     return good;
 }
@@ -292,7 +292,7 @@ static void send_as(struct node_rpc_call *c, bool anybody)
     if (key == NULL && !named && !anybody)
         fail_unknown(c, &tx.sender, "call anvil_impersonateAccount first");
     if (c->done || !fill(c, &tx, true) || !seal(c, &tx, key, &raw) ||
-        !judge(c, &tx, exec_tx_admit(&d->genesis.params, d->genesis.version, &tx)) ||
+        !check_verdict(c, &tx, exec_tx_admit(&d->genesis.params, d->genesis.version, &tx)) ||
         !node_rpc_loss_check_tx(c, &tx))
         return;
     const enum node_mempool_verdict v = dev_submit(d, &tx, raw);

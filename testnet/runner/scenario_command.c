@@ -60,7 +60,7 @@ static double seconds(const struct scenario_run *r)
 /* ---- a run */
 
 /* The values of a command's variables. */
-struct told {
+struct variables {
     char rpc[LOCAL_URL_BYTES], ws[LOCAL_URL_BYTES], rpcs[SCENARIO_NODES_MAX * LOCAL_URL_BYTES];
     char key[KEY_BYTES], keys[TESTNET_DEV_ACCOUNTS * KEY_BYTES], address[TD_ADDR_TEXT_BYTES];
     char l1[TESTNET_URL_BYTES], contract[TD_ADDR_TEXT_BYTES];
@@ -68,7 +68,7 @@ struct told {
     char home[NODE_PATH_BYTES];
 };
 
-static void tell_network(struct told *t, const struct testnet *net, uint32_t node)
+static void set_network(struct variables *t, const struct testnet *net, uint32_t node)
 {
     (void)snprintf(t->rpc, sizeof t->rpc, HTTP_URL, testnet_http_port(net, node));
     (void)snprintf(t->ws, sizeof t->ws, "ws://127.0.0.1:%u", testnet_ws_port(net, node));
@@ -86,7 +86,7 @@ static void tell_network(struct told *t, const struct testnet *net, uint32_t nod
     td_addr_print(t->contract, &net->contract);
 }
 
-static void tell_accounts(struct told *t, uint32_t account)
+static void set_accounts(struct variables *t, uint32_t account)
 {
     struct td_secp *secp = td_secp_new();
     TD_ASSERT(secp != NULL);
@@ -119,10 +119,10 @@ static char *search_path(void)
 static pid_t spawn(const struct scenario_run *r, const struct scenario_command *c, const char *log,
                    uint32_t run)
 {
-    struct told t = {0};
+    struct variables t = {0};
     char *path = search_path();
-    tell_network(&t, &r->net, c->node);
-    tell_accounts(&t, c->account);
+    set_network(&t, &r->net, c->node);
+    set_accounts(&t, c->account);
     (void)snprintf(t.seed, sizeof t.seed, "%" PRIu64, r->seed);
     (void)snprintf(t.run, sizeof t.run, "%" PRIu32, run);
     /* Without an L1 its variables are removed, as the user's own may name a real one. */
@@ -221,7 +221,7 @@ static void watch_run(struct scenario_run *r, uint32_t i, bool closed)
 
 /* ---- the schedule */
 
-static void give_up(struct scenario_run *r, uint32_t i)
+static void time_out(struct scenario_run *r, uint32_t i)
 {
     (void)fprintf(r->out, "%6.1f s  command %s: its block or batch has not come\n", seconds(r),
                   r->s.commands[i].name);
@@ -251,7 +251,7 @@ static void advance(struct scenario_run *r, uint32_t i)
         start_run(r, i);
     else if (st->started == 0 && scenario_is_gated(&c->gate) && now >= r->s.end_ms &&
              now >= c->at_ms)
-        give_up(r, i);
+        time_out(r, i);
 }
 
 bool scenario_commands_step(struct scenario_run *r, enum scenario_phase phase)

@@ -18,7 +18,7 @@ static json_t *get_page(uint16_t port, const char *path)
 }
 
 /* A component has a reason only while it is not ready. */
-static bool complains(const struct testnet *t, uint32_t node, const char *component)
+static bool is_unready(const struct testnet *t, uint32_t node, const char *component)
 {
     json_t *page = get_page(testnet_ops_port(t, node), "/healthz");
     const json_t *part = json_object_get(json_object_get(page, "components"), component);
@@ -29,8 +29,8 @@ static bool complains(const struct testnet *t, uint32_t node, const char *compon
 
 static bool unhealthy(const struct testnet *t, uint32_t node, const char *label)
 {
-    return label[0] != '\0' ? complains(t, node, label)
-                            : complains(t, node, "l1") || complains(t, node, "settlement");
+    return label[0] != '\0' ? is_unready(t, node, label)
+                            : is_unready(t, node, "l1") || is_unready(t, node, "settlement");
 }
 
 static int64_t counted(const struct testnet *t, uint32_t node, const char *key)

@@ -14,7 +14,7 @@
 #include "base/host/clock.h"
 #include "testnet/network/process.h"
 
-#define LOOK_NS 20000000L /* an adoption sends no signal */
+#define POLL_NS 20000000L /* an adoption sends no signal */
 #define ASKED_MAX 1024u
 
 static void set_environment(const struct scenario_script *script)
@@ -113,7 +113,7 @@ static int end_all(pid_t shell, const sigset_t *signals)
             signal_children(SIGTERM, shell, &asked);
         else
             signal_children(SIGKILL, 0, NULL);
-        (void)sigtimedwait(signals, NULL, &(struct timespec){.tv_nsec = LOOK_NS});
+        (void)sigtimedwait(signals, NULL, &(struct timespec){.tv_nsec = POLL_NS});
     }
     return code;
 }

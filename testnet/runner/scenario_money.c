@@ -15,7 +15,7 @@
 /* For what follows settlement: L1's finality, claims, and the filler's own. */
 #define ARRIVAL_MS 180000
 #define ORDER_S 600u /* for which `tandem bridge` offers one */
-#define LOOK_STEPS 20u
+#define POLL_STEPS 20u
 #define TIMEOUT_MS 5000u
 #define LINE_BYTES 256u
 #define ETHER UINT64_C(1000000000000000000)
@@ -49,7 +49,7 @@ static bool await(struct scenario_run *r,
     while (!holds(r, c)) {
         if (r->stop || scenario_now_ms(r) >= end)
             return false;
-        for (uint32_t i = 0; i < LOOK_STEPS; i++)
+        for (uint32_t i = 0; i < POLL_STEPS; i++)
             scenario_wait_step(r);
         scenario_look(r);
         if (r->s.l1)
@@ -310,7 +310,7 @@ static void check_senders(const struct scenario_run *r, struct scenario_check *c
 }
 
 /* A user that misses it is not served, which the check of liveness says. */
-static void tell_healed(const struct scenario_run *r)
+static void signal_healed(const struct scenario_run *r)
 {
     char path[NODE_PATH_BYTES];
     const struct td_bytes nothing = td_bytes_of_text("");
@@ -325,7 +325,7 @@ void scenario_check_users(struct scenario_run *r)
     struct scenario_check *liveness = scenario_add_check(r);
     struct scenario_check *money =
         r->s.l1 && testnet_owns_l1(&r->net) ? scenario_add_check(r) : NULL;
-    tell_healed(r);
+    signal_healed(r);
     do {
         check_liveness(r, liveness);
         if (money != NULL)

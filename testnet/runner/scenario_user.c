@@ -33,9 +33,9 @@
 #define TIMEOUT_MS 2000u
 #define RETRY_MS 2000
 #define CLAIM_MS 5000
-#define RECEIPT_LOOK_MS 500
-#define RECEIPT_LOOKS 10u
-#define FILL_LOOKS 120u
+#define RECEIPT_POLL_MS 500
+#define RECEIPT_POLLS 10u
+#define FILL_POLLS 120u
 #define LAST_MOVES 16u /* that may follow SCENARIO_MOVES_MAX, once the faults are over */
 #define GWEI UINT64_C(1000000000)
 #define FEE_CAP (100u * GWEI)
@@ -110,8 +110,8 @@ static bool await_receipt(struct user *u, struct node_http_client *node, const c
     char params[TD_HASH_TEXT_BYTES + 4u];
     uint64_t height = 0;
     (void)snprintf(params, sizeof params, "[\"%s\"]", hash);
-    for (uint32_t i = 0; i < RECEIPT_LOOKS && height == 0; i++) {
-        sleep_ms(RECEIPT_LOOK_MS);
+    for (uint32_t i = 0; i < RECEIPT_POLLS && height == 0; i++) {
+        sleep_ms(RECEIPT_POLL_MS);
         json_t *receipt = testnet_rpc_call(node, "eth_getTransactionReceipt", params);
         const char *block = json_string_value(json_object_get(receipt, "blockHash"));
         if (block != NULL && testnet_quantity(&height, json_object_get(receipt, "blockNumber")))
@@ -214,7 +214,7 @@ static void read_result(char *out, size_t room, const struct user *u, const char
 
 /* A command that got no answer is run again, which must continue it and not repeat it.  If its node
  * has pruned what it needs, the user turns to its first node. */
-static bool insist(struct user *u, const char *line)
+static bool run_with_retries(struct user *u, const char *line)
 {
     char error[ERROR_BYTES];
     uint32_t node = any_node(u);
@@ -246,7 +246,7 @@ static bool move(struct user *u)
                        testnet_filler_port(t));
     else
         (void)snprintf(line, sizeof line, "bridge withdraw " MOVE " --to %s --no-wait", to);
-    const bool is_accepted = insist(u, line);
+    const bool is_accepted = run_with_retries(u, line);
     if (is_accepted)
         read_result(u->withdrawals[u->count], TD_HASH_TEXT_BYTES, u, "l2Transaction");
     u->count++;
@@ -262,8 +262,8 @@ static bool await_fill(const struct user *u)
     struct td_wei balance;
     bool is_filled = false;
     testnet_rpc_init_l1(&l1, &u->r->net);
-    for (uint32_t i = 0; i < FILL_LOOKS && !is_filled; i++) {
-        sleep_ms(RECEIPT_LOOK_MS);
+    for (uint32_t i = 0; i < FILL_POLLS && !is_filled; i++) {
+        sleep_ms(RECEIPT_POLL_MS);
         is_filled =
             testnet_rpc_balance(&balance, &l1, &address, "latest") && !td_wei_is_zero(&balance);
     }
@@ -304,7 +304,7 @@ static bool act(struct user *u, uint32_t moves)
     if (u->spec->does != SCENARIO_USES_VOLITION)
         return u->count < moves && move(u);
     const bool has_moved =
-        insist(u, u->count % 2u == 0 ? "volition in 2ether" : "volition out " MOVE);
+        run_with_retries(u, u->count % 2u == 0 ? "volition in 2ether" : "volition out " MOVE);
     u->count += has_moved;
     return has_moved;
 }
@@ -315,7 +315,7 @@ static void act_once_healed(struct user *u)
     char healed[NODE_PATH_BYTES];
     scenario_user_path(healed, u->r, u->index, SCENARIO_HEALED);
     while (access(healed, F_OK) != 0)
-        sleep_ms(RECEIPT_LOOK_MS);
+        sleep_ms(RECEIPT_POLL_MS);
     while (!act(u, SCENARIO_MOVES_MAX + LAST_MOVES) ||
            (u->spec->does == SCENARIO_WITHDRAWS_FAST && !await_fill(u)))
         sleep_ms(RETRY_MS);

@@ -293,7 +293,7 @@ Test(lookup, a_kill_during_a_merge_loses_nothing)
     close_all();
     const pid_t child = fork();
     if (child == 0) {
-        options.go_on = die_beside_a_draft;
+        options.may_continue = die_beside_a_draft;
         _exit(node_lookup_new(&x, &options) == TD_OK && node_lookup_work(x));
     }
     cr_assert(waitpid(child, &status, 0) == child && WIFSIGNALED(status));

@@ -119,7 +119,7 @@ static enum filler_verdict with_fee(struct td_wei amount, struct td_wei fee)
     struct filler_candidate c = {.order = ORDER, .deadline_s = UINT64_MAX};
     c.order.amount = amount;
     c.order.fee = fee;
-    return filler_judge_terms(&c, &OFFER, false, NOW);
+    return filler_check_terms(&c, &OFFER, false, NOW);
 }
 
 Test(filler, the_least_fee_is_rounded_up_at_any_amount)
@@ -142,15 +142,15 @@ Test(filler, deadline_and_fill_by_count_from_the_time_of_the_fill)
     const struct filler_candidate c = {.order = ORDER, .deadline_s = NOW + 360u * DAY};
     const struct filler_candidate withdrawal = {.order = ORDER, .deadline_s = UINT64_MAX};
     const struct filler_candidate returned = {.order = ORDER, .deadline_s = 0};
-    cr_expect_eq(filler_judge_terms(&c, &OFFER, false, NOW), FILLER_ACCEPTED);
-    cr_expect_eq(filler_judge_terms(&c, &OFFER, false, NOW + 1u), FILLER_SHORT_DEADLINE);
-    cr_expect_eq(filler_judge_terms(&returned, &OFFER, false, NOW), FILLER_SHORT_DEADLINE);
-    cr_expect_eq(filler_judge_terms(&withdrawal, &OFFER, false, NOW + 590u), FILLER_ACCEPTED);
-    cr_expect_eq(filler_judge_terms(&withdrawal, &OFFER, false, NOW + 591u), FILLER_LATE);
-    cr_expect_eq(filler_judge_terms(&withdrawal, &OFFER, true, NOW + 541u), FILLER_LATE);
-    cr_expect_eq(filler_judge_terms(&withdrawal, &OFFER, true, NOW + 601u), FILLER_LATE);
-    cr_expect_eq(filler_judge_terms(&withdrawal, &OFFER, false, NOW - 3060u), FILLER_ACCEPTED);
-    cr_expect_eq(filler_judge_terms(&withdrawal, &OFFER, false, NOW - 3061u), FILLER_TOO_FAR);
+    cr_expect_eq(filler_check_terms(&c, &OFFER, false, NOW), FILLER_ACCEPTED);
+    cr_expect_eq(filler_check_terms(&c, &OFFER, false, NOW + 1u), FILLER_SHORT_DEADLINE);
+    cr_expect_eq(filler_check_terms(&returned, &OFFER, false, NOW), FILLER_SHORT_DEADLINE);
+    cr_expect_eq(filler_check_terms(&withdrawal, &OFFER, false, NOW + 590u), FILLER_ACCEPTED);
+    cr_expect_eq(filler_check_terms(&withdrawal, &OFFER, false, NOW + 591u), FILLER_LATE);
+    cr_expect_eq(filler_check_terms(&withdrawal, &OFFER, true, NOW + 541u), FILLER_LATE);
+    cr_expect_eq(filler_check_terms(&withdrawal, &OFFER, true, NOW + 601u), FILLER_LATE);
+    cr_expect_eq(filler_check_terms(&withdrawal, &OFFER, false, NOW - 3060u), FILLER_ACCEPTED);
+    cr_expect_eq(filler_check_terms(&withdrawal, &OFFER, false, NOW - 3061u), FILLER_TOO_FAR);
 }
 
 #define AT(on_l1, price) (&(struct filler_prices){on_l1, price, 22200})
@@ -161,19 +161,19 @@ Test(filler, an_order_of_ether_pays_for_its_gas_and_the_quoted_fee_suffices)
     struct abi_order order = ORDER;
     struct filler_offer tokens = OFFER;
     order.fee = WEI(2000000);
-    cr_expect_eq(filler_judge_gas(&order, 100000, AT(false, 20)), FILLER_ACCEPTED);
-    cr_expect_eq(filler_judge_gas(&order, 100001, AT(false, 20)), FILLER_GAS_COST);
-    cr_expect_eq(filler_judge_gas(&order, 100000, AT(true, 20)), FILLER_GAS_COST,
+    cr_expect_eq(filler_check_gas(&order, 100000, AT(false, 20)), FILLER_ACCEPTED);
+    cr_expect_eq(filler_check_gas(&order, 100001, AT(false, 20)), FILLER_GAS_COST);
+    cr_expect_eq(filler_check_gas(&order, 100000, AT(true, 20)), FILLER_GAS_COST,
                  "it is collected too");
     order.fee = filler_quoted_fee(&OFFER, AT(true, 100));
-    cr_expect_eq(filler_judge_gas(&order, 120000, AT(true, 125)), FILLER_ACCEPTED);
-    cr_expect_eq(filler_judge_gas(&order, 184000, AT(true, 125)), FILLER_GAS_COST);
-    cr_expect_eq(filler_judge_gas(&order, 120000, REPRICED(125)), FILLER_GAS_COST);
+    cr_expect_eq(filler_check_gas(&order, 120000, AT(true, 125)), FILLER_ACCEPTED);
+    cr_expect_eq(filler_check_gas(&order, 184000, AT(true, 125)), FILLER_GAS_COST);
+    cr_expect_eq(filler_check_gas(&order, 120000, REPRICED(125)), FILLER_GAS_COST);
     order.fee = filler_quoted_fee(&OFFER, REPRICED(100));
-    cr_expect_eq(filler_judge_gas(&order, 330000, REPRICED(125)), FILLER_ACCEPTED);
+    cr_expect_eq(filler_check_gas(&order, 330000, REPRICED(125)), FILLER_ACCEPTED);
     cr_expect_eq(l1_abi_u64(filler_quoted_fee(&OFFER, AT(true, 0))), 10);
     order.token = tokens.token = TOKEN;
-    cr_expect_eq(filler_judge_gas(&order, 10000000, AT(true, 125)), FILLER_ACCEPTED);
+    cr_expect_eq(filler_check_gas(&order, 10000000, AT(true, 125)), FILLER_ACCEPTED);
     cr_expect_eq(l1_abi_u64(filler_quoted_fee(&tokens, AT(true, 100))), 10);
     cr_expect(filler_gas_max(AT(true, 1)) == 200000 && filler_gas_max(REPRICED(1)) == 440000);
 }
@@ -192,12 +192,12 @@ Test(filler, a_limit_counts_the_unreleased_fills_of_its_own_offer)
     fills[4].order.token = TOKEN;
     struct filler_room room = filler_room_of(&OFFER, &rich, fills, 5);
     cr_expect(l1_abi_u64(room.unrepaid) == 800 && l1_abi_u64(room.available) == 200);
-    cr_expect_eq(filler_judge_amount(&room, &WEI(200)), FILLER_ACCEPTED);
-    cr_expect_eq(filler_judge_amount(&room, &WEI(201)), FILLER_OVER_LIMIT);
+    cr_expect_eq(filler_check_amount(&room, &WEI(200)), FILLER_ACCEPTED);
+    cr_expect_eq(filler_check_amount(&room, &WEI(201)), FILLER_OVER_LIMIT);
     /* As after the operator has lowered the limit, and with a sum that overflows. */
     memset(&fills[0].order.amount, 0xff, sizeof(struct td_wei));
     room = filler_room_of(&OFFER, &rich, fills, 5);
-    cr_expect_eq(filler_judge_amount(&room, &WEI(1)), FILLER_OVER_LIMIT);
+    cr_expect_eq(filler_check_amount(&room, &WEI(1)), FILLER_OVER_LIMIT);
 }
 
 Test(filler, funds_exclude_gas_and_the_payments_of_any_offer_that_are_under_way)
@@ -209,8 +209,8 @@ Test(filler, funds_exclude_gas_and_the_payments_of_any_offer_that_are_under_way)
     fills[0].order.source = fills[1].order.source = 9;
     fills[1].order.token = tokens.token = TOKEN;
     const struct filler_room room = filler_room_of(&OFFER, &funds, fills, 2);
-    cr_expect_eq(filler_judge_amount(&room, &WEI(70)), FILLER_ACCEPTED);
-    cr_expect_eq(filler_judge_amount(&room, &WEI(71)), FILLER_NO_FUNDS);
+    cr_expect_eq(filler_check_amount(&room, &WEI(70)), FILLER_ACCEPTED);
+    cr_expect_eq(filler_check_amount(&room, &WEI(71)), FILLER_NO_FUNDS);
     cr_expect_eq(l1_abi_u64(filler_room_of(&tokens, &funds, fills, 2).available), 300);
     funds.gas_reserve = WEI(100);
     cr_expect_eq(l1_abi_u64(filler_room_of(&tokens, &funds, fills, 2).available), 0);

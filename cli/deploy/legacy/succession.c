@@ -37,7 +37,7 @@ enum td_error succession_call_council(struct upgrading *u)
 
 /* ---- afterwards.  A visitor that has found a step ends its search with TD_E_EXISTS. */
 
-static enum td_error see_operation(void *ctx, const struct abi_timelock_call_scheduled_event *call)
+static enum td_error on_operation(void *ctx, const struct abi_timelock_call_scheduled_event *call)
 {
     struct upgrading *u = ctx;
     char id[TD_HASH_TEXT_BYTES], name[sizeof u->step.name], text[TEXT_BYTES];
@@ -58,7 +58,7 @@ struct freezes {
     struct td_addr message_hub;
 };
 
-static enum td_error see_chain(void *ctx, const struct td_addr *chain)
+static enum td_error on_chain(void *ctx, const struct td_addr *chain)
 {
     const struct freezes *f = ctx;
     struct upgrading *u = f->u;
@@ -90,14 +90,13 @@ static enum td_error find_leftover(struct upgrading *u)
     const struct td_addr *chain = &u->c->genesis->contract;
     struct freezes f = {.u = u};
     uint64_t first_block;
-    enum td_error err = node_l1_each_pending(&u->latest, chain, 0, see_operation, u);
+    enum td_error err = node_l1_each_pending(&u->latest, chain, 0, on_operation, u);
     if (err == TD_OK)
         err = node_l1_view(&u->latest, chain, abi_chain_message_hub(&f.message_hub));
     if (err == TD_OK) /* it needs no events */
-        err = see_chain(&f, chain);
-    return err == TD_OK
-               ? node_l1_each_chain(&u->latest, &f.message_hub, see_chain, &f, &first_block)
-               : err;
+        err = on_chain(&f, chain);
+    return err == TD_OK ? node_l1_each_chain(&u->latest, &f.message_hub, on_chain, &f, &first_block)
+                        : err;
 }
 
 enum td_error upgrade_next_of_succession(struct upgrading *u)

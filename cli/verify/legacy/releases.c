@@ -25,20 +25,20 @@ bool verify_is_first_chain(struct verifying *v, const struct td_addr *code)
 void verify_first_registry(struct verifying *v, const struct td_addr *registry)
 {
     if (verify_identify(v, registry, "Registry").release != NODE_L1_RELEASE_0_1)
-        verify_say_unknown(v, registry, "ValidatorRegistry");
+        verify_report_unknown(v, registry, "ValidatorRegistry");
 }
 
 enum node_l1_release verify_old_council(struct verifying *v, const struct td_addr *council)
 {
     const enum node_l1_release release = verify_identify(v, council, "Council").release;
     if (!node_l1_is_release(release) || node_l1_has_council_proxy(release)) {
-        verify_say_unknown(v, council, "Council");
+        verify_report_unknown(v, council, "Council");
         return NODE_L1_UNKNOWN_CODE;
     }
     if (node_l1_records_faults(release) &&
         !verify_has_child(v, council, abi_council_scheduler, "Scheduler")) {
         const struct td_addr scheduler = verify_address(v, council, abi_council_scheduler);
-        verify_say_unknown(v, &scheduler, "Scheduler");
+        verify_report_unknown(v, &scheduler, "Scheduler");
     }
     return release;
 }
@@ -48,18 +48,18 @@ enum node_l1_release verify_old_council(struct verifying *v, const struct td_add
 void verify_warn_of_chain(struct verifying *v)
 {
     if (v->release == NODE_L1_RELEASE_0_1)
-        verify_say(v, NODE_L1_NOTICE,
-                   "the contracts are those of release 0.1: no ether can leave, and version 2 "
-                   "cannot be activated\nUpgrade them: tandem l1 upgrade");
+        verify_report(v, NODE_L1_NOTICE,
+                      "the contracts are those of release 0.1: no ether can leave, and version 2 "
+                      "cannot be activated\nUpgrade them: tandem l1 upgrade");
     if (v->release == NODE_L1_RELEASE_0_2)
-        verify_say(v, NODE_L1_NOTICE,
-                   "Chain is that of release 0.2: heavy requests can stretch an escape round to "
-                   "weeks, and in a closed era any request can drop committed batches%s",
-                   td_addr_is_zero(&v->is.previous_registry)
-                       ? ""
-                       : ", and the founder can lock stake in the previous registry");
+        verify_report(v, NODE_L1_NOTICE,
+                      "Chain is that of release 0.2: heavy requests can stretch an escape round to "
+                      "weeks, and in a closed era any request can drop committed batches%s",
+                      td_addr_is_zero(&v->is.previous_registry)
+                          ? ""
+                          : ", and the founder can lock stake in the previous registry");
     if (v->release == NODE_L1_RELEASE_0_3)
-        verify_say(
+        verify_report(
             v, NODE_L1_NOTICE,
             "Chain is that of release 0.3: after a freeze an escape can drop final blocks, a "
             "free flood can make deposits revert, and a reverted escape can halt the chain "
@@ -70,37 +70,38 @@ void verify_warn_of_registry(struct verifying *v, enum node_l1_release release)
 {
     const struct td_addr gatekeeper = verify_address(v, &v->is.registry, abi_registry_gatekeeper);
     if (release == NODE_L1_RELEASE_0_2)
-        verify_say(v, NODE_L1_NOTICE,
-                   "the registry is that of release 0.2: double certificates are not slashable; "
-                   "absence never expires%s",
-                   td_addr_is_zero(&gatekeeper) ? "; the quorum can be bought" : "");
+        verify_report(v, NODE_L1_NOTICE,
+                      "the registry is that of release 0.2: double certificates are not slashable; "
+                      "absence never expires%s",
+                      td_addr_is_zero(&gatekeeper) ? "; the quorum can be bought" : "");
 }
 
 void verify_warn_of_bridge(struct verifying *v, enum node_l1_release release)
 {
     if (release == NODE_L1_RELEASE_0_2)
-        verify_say(v, NODE_L1_NOTICE,
-                   "Bridge is that of release 0.2: a token's fee on top of a payout spends the "
-                   "backing of other chains");
+        verify_report(v, NODE_L1_NOTICE,
+                      "Bridge is that of release 0.2: a token's fee on top of a payout spends the "
+                      "backing of other chains");
 }
 
 void verify_warn_of_council(struct verifying *v, enum node_l1_release release)
 {
     const bool fits = v->release == NODE_L1_RELEASE_0_2;
     if (release == NODE_L1_RELEASE_0_2)
-        verify_say(
+        verify_report(
             v, fits ? NODE_L1_NOTICE : NODE_L1_FAILED, "the council is that of release 0.2: %s",
             fits ? "one key decides after a fault" : "this Chain cannot record a fault there");
     if (release == NODE_L1_RELEASE_0_3)
-        verify_say(v, NODE_L1_NOTICE,
-                   "the council is that of release 0.3: once it has frozen a chain, the proposer "
-                   "decides alone, and together they can drop proven batches");
+        verify_report(
+            v, NODE_L1_NOTICE,
+            "the council is that of release 0.3: once it has frozen a chain, the proposer "
+            "decides alone, and together they can drop proven batches");
 }
 
 void verify_warn_of_rewards(struct verifying *v, enum node_l1_release release)
 {
     if (node_l1_is_release(release))
-        verify_say(
+        verify_report(
             v, NODE_L1_NOTICE,
             "Rewards keeps the council of release %s: a freeze does not stop rewards already "
             "distributed",
@@ -110,9 +111,10 @@ void verify_warn_of_rewards(struct verifying *v, enum node_l1_release release)
 void verify_warn_of_tee_factor(struct verifying *v, enum node_l1_release release)
 {
     if (release == NODE_L1_RELEASE_0_2)
-        verify_say(v, NODE_L1_NOTICE,
-                   "version 5 quotes are refused, and a platform's old key stays admitted until it "
-                   "is revoked");
+        verify_report(
+            v, NODE_L1_NOTICE,
+            "version 5 quotes are refused, and a platform's old key stays admitted until it "
+            "is revoked");
 }
 
 /* ---- guests */
@@ -153,11 +155,11 @@ enum node_l1_release verify_old_guest(const struct verifying *v, const struct no
 void verify_guest_proves(struct verifying *v, enum node_l1_release guest, uint64_t version)
 {
     if (guest == NODE_L1_RELEASE_0_1 && version != OLD_VERSION)
-        verify_say(v, NODE_L1_FAILED, "version %" PRIu64 " has the verifier of release 0.1",
-                   version);
+        verify_report(v, NODE_L1_FAILED, "version %" PRIu64 " has the verifier of release 0.1",
+                      version);
     if ((guest == NODE_L1_RELEASE_0_2 && version > NODE_GUESTS[NODE_GUEST_0_2].version) ||
         (guest == NODE_L1_RELEASE_0_3 && version > NODE_GUESTS[NODE_GUEST_0_3].version))
-        verify_say(v, NODE_L1_FAILED,
-                   "version %" PRIu64 " has the guest of release %s, which cannot prove it",
-                   version, node_l1_release_name(guest));
+        verify_report(v, NODE_L1_FAILED,
+                      "version %" PRIu64 " has the guest of release %s, which cannot prove it",
+                      version, node_l1_release_name(guest));
 }

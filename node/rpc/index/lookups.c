@@ -54,7 +54,7 @@ static void report(struct node_rpc_lookups *x)
     }
 }
 
-static bool go_on(void *self)
+static bool may_continue(void *self)
 {
     struct node_rpc_lookups *x = self;
     if (x->index != NULL)
@@ -101,7 +101,7 @@ enum td_error node_rpc_lookups_start(struct node_rpc *r)
     const struct node_lookup_options options = {.database = b->database,
                                                 .genesis = b->genesis->genesis_hash,
                                                 .mark = *node_chain_lookup_mark(b->chain),
-                                                .go_on = go_on,
+                                                .may_continue = may_continue,
                                                 .ctx = x};
     enum td_error err = node_lookup_new(&x->index, &options);
     if (err == TD_OK)

@@ -43,7 +43,7 @@ static struct node_rpc_place place(const char *name)
 }
 
 /* False: answered, now or before. */
-static bool went_well(struct simulation *s, enum td_error err)
+static bool check_result(struct simulation *s, enum td_error err)
 {
     if (err != TD_OK && node_rpc_state_late(&s->evm.source))
         node_rpc_fail(s->c, NODE_RPC_SIM_TIMEOUT, "execution aborted (timeout = 5s)");
@@ -120,8 +120,8 @@ static bool run_call(struct simulation *s, struct block *b, uint32_t i, const js
     if (capped)
         tx->gas_limit = cap;
     r->verdict = validate(s, tx);
-    if (!went_well(s, r->verdict == EXEC_TX_OK ? node_simulator_call(&s->evm, r, tx)
-                                               : exec_state_error(s->evm.state)))
+    if (!check_result(s, r->verdict == EXEC_TX_OK ? node_simulator_call(&s->evm, r, tx)
+                                                  : exec_state_error(s->evm.state)))
         return false;
     if (r->verdict != EXEC_TX_OK) {
         node_rpc_fail(s->c, code_of(r->verdict, tx), "%s (call %u of block %" PRIu64 ")",
@@ -147,7 +147,7 @@ static bool run_call(struct simulation *s, struct block *b, uint32_t i, const js
     tx->has_chain_id = true; /* for its JSON */
     b->raw_receipts[i] = node_rpc_raw_receipt(&r->receipt, arena);
     if (b->raw_txs[i].ptr == NULL || b->raw_receipts[i].ptr == NULL)
-        return went_well(s, TD_E_NOSPACE);
+        return check_result(s, TD_E_NOSPACE);
     td_keccak256(&tx->hash, b->raw_txs[i].ptr, b->raw_txs[i].len);
     r->receipt.hash = tx->hash;
     return !s->c->done;
@@ -331,16 +331,16 @@ static void run_block(struct simulation *s, const json_t *v)
     b.raw_receipts = TD_ARENA_NEW(arena, struct td_bytes, b.count);
     b.results = TD_ARENA_NEW(arena, struct node_simulator_result, b.count);
     if (b.txs == NULL || b.raw_txs == NULL || b.raw_receipts == NULL || b.results == NULL) {
-        (void)went_well(s, TD_E_NOSPACE);
+        (void)check_result(s, TD_E_NOSPACE);
         return;
     }
     bool good =
         read_env(s, node_rpc_member(v, "blockOverrides")) &&
         read_state_overrides(s, &overrides, node_rpc_member(v, "stateOverrides")) &&
-        went_well(s, node_simulator_block(&s->evm, exec_cursor_hash(&s->cursor), &overrides));
+        check_result(s, node_simulator_block(&s->evm, exec_cursor_hash(&s->cursor), &overrides));
     for (uint32_t i = 0; good && i < b.count; i++)
         good = run_call(s, &b, i, json_array_get(calls, i));
-    if (good && went_well(s, seal(s, &b))) {
+    if (good && check_result(s, seal(s, &b))) {
         put_block(&s->c->out, &b, s->full);
         advance(s, &b);
     }

@@ -52,7 +52,7 @@ static void check_log(struct td_bytes in)
         if (!filler_candidate_of_log(&c, &NETWORK, 0, &log))
             continue;
         TD_ASSERT(sender < 2);
-        if (filler_judge_terms(&c, &OFFER, sender == 0, 0) == FILLER_ACCEPTED)
+        if (filler_check_terms(&c, &OFFER, sender == 0, 0) == FILLER_ACCEPTED)
             TD_ASSERT(td_wei_cmp(&c.order.fee, &c.order.amount) < 0);
     }
 }
