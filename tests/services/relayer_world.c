@@ -13,8 +13,8 @@
 #include "base/core/keccak.h"
 #include "base/host/clock.h"
 #include "cli/bridge/command.h"
-#include "home/l1_client.h"
 #include "l1/format/message.h"
+#include "services/txmgr/txmgr.h"
 #include "settlement/client/any_method.h"
 #include "settlement/client/outbox_file.h"
 
