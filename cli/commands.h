@@ -11,9 +11,6 @@
 #include <stddef.h>
 #include <stdio.h>
 
-/* How much of an unknown command is repeated in the complaint, in bytes. */
-#define NODE_COMMAND_NAME_MAX 32u
-
 /* A command implemented outside this folder: argv[0] is the command's own name.  Returns an exit
  * code of common/exit_codes.h. */
 typedef int (*node_command_fn)(int argc, char **argv);

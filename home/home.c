@@ -35,6 +35,25 @@ int node_home_folder(const struct node_cli *cli, FILE *err, const char *path, bo
                          "cannot create the folder %s: %s", path, strerror(errno));
 }
 
+int node_home_database_exit(enum td_error e)
+{
+    switch ((unsigned)e) {
+    case TD_E_NOTFOUND:
+        return NODE_EXIT_NO_INPUT;
+    case TD_E_CORRUPT:
+        return NODE_EXIT_CORRUPT;
+    case TD_E_RANGE:
+    case TD_E_UNSUPPORTED:
+        return NODE_EXIT_CONFIG;
+    case TD_E_EXISTS:
+        return NODE_EXIT_CANT_CREATE;
+    case TD_E_BUSY:
+        return NODE_EXIT_RUNNING;
+    default:
+        return NODE_EXIT_IO;
+    }
+}
+
 int node_home_database(const struct node_cli *cli, FILE *err, char out[NODE_PATH_BYTES])
 {
     char folder[NODE_PATH_BYTES], usual[NODE_PATH_BYTES];

@@ -47,6 +47,8 @@ int node_home_folder(const struct node_cli *cli, FILE *err, const char *path, bo
 /* The chain database's path, for a command that creates it.  HOME/data is made if it was deleted;
  * the folder of storage.path is not, since it may be a disk that is not mounted. */
 int node_home_database(const struct node_cli *cli, FILE *err, char out[NODE_PATH_BYTES]);
+/* Returns the exit code for a failure to read or write that database, or a copy of it. */
+int node_home_database_exit(enum td_error e);
 
 /* Write `text` as a new file.  TD_E_EXISTS, TD_E_IO with errno. */
 TD_MUST_CHECK enum td_error node_home_write(const char *path, const char *text, size_t len,

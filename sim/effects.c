@@ -6,7 +6,6 @@
 
 #define MONO_BASE_NS SIM_SEC
 #define BUILD_NS (2 * SIM_MS)
-#define FETCH_NS (250 * SIM_MS)
 
 static void trace(struct sim_world *w, const struct sim_node *n, struct sim_trace_entry e)
 {

@@ -26,7 +26,6 @@ enum sim_item_kind {
     SIM_IT_LIVENESS,  /* the liveness check looks */
     SIM_IT_WAKE,      /* a wait of envelopes.c ends */
 };
-#define SIM_ITEM_KINDS 14u
 
 struct sim_item {
     int64_t at_ns;

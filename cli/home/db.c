@@ -60,29 +60,10 @@ static int find_database(struct options *o, FILE *err, const char *given)
                                "the path after --database is too long");
 }
 
-static int exit_code_of(enum td_error e)
-{
-    switch ((unsigned)e) {
-    case TD_E_NOTFOUND:
-        return NODE_EXIT_NO_INPUT;
-    case TD_E_CORRUPT:
-        return NODE_EXIT_CORRUPT;
-    case TD_E_RANGE:
-    case TD_E_UNSUPPORTED:
-        return NODE_EXIT_CONFIG;
-    case TD_E_EXISTS:
-        return NODE_EXIT_CANT_CREATE;
-    case TD_E_BUSY:
-        return NODE_EXIT_RUNNING;
-    default:
-        return NODE_EXIT_IO;
-    }
-}
-
 static int report(const struct options *o, FILE *err, enum td_error e,
                   const struct store_error *error)
 {
-    return node_cli_fail(&o->cli, err, exit_code_of(e), "%s",
+    return node_cli_fail(&o->cli, err, node_home_database_exit(e), "%s",
                          error->text[0] != '\0' ? error->text : td_error_text(e));
 }
 

@@ -44,25 +44,6 @@ struct context {
     uint64_t told_ns;
 };
 
-static int code_of(enum td_error err)
-{
-    switch ((unsigned)err) {
-    case TD_E_NOTFOUND:
-        return NODE_EXIT_NO_INPUT;
-    case TD_E_CORRUPT:
-        return NODE_EXIT_CORRUPT;
-    case TD_E_RANGE:
-    case TD_E_UNSUPPORTED:
-        return NODE_EXIT_CONFIG;
-    case TD_E_EXISTS:
-        return NODE_EXIT_CANT_CREATE;
-    case TD_E_BUSY:
-        return NODE_EXIT_RUNNING;
-    default:
-        return NODE_EXIT_IO;
-    }
-}
-
 static bool time_to_tell(struct context *c)
 {
     uint64_t now = td_clock_mono_ns(&c->clock);
@@ -137,7 +118,7 @@ static int make(struct context *c, FILE *out)
                              c->file);
     enum td_error err = store_chain_reader_open(&r, c->database, &c->genesis.genesis_hash, &why);
     if (err != TD_OK)
-        return node_cli_fail(&c->cli, c->err, code_of(err), "%s", why.text);
+        return node_cli_fail(&c->cli, c->err, node_home_database_exit(err), "%s", why.text);
     if (td_draft_begin(&draft, c->file) != 0) {
         const int cause = errno;
         store_chain_reader_close(r);
@@ -174,7 +155,8 @@ static int make(struct context *c, FILE *out)
             has_begun ? "the certificates of a batch did not come"
                       : "no batch ends: there are no new blocks");
     const bool sets = err == TD_E_UNSUPPORTED || err == TD_E_LIMIT;
-    return node_cli_fail(&c->cli, c->err, sets ? NODE_EXIT_CHECK_FAILED : code_of(err), "%s: %s",
+    return node_cli_fail(&c->cli, c->err,
+                         sets ? NODE_EXIT_CHECK_FAILED : node_home_database_exit(err), "%s: %s",
                          c->file, node_snapshot_making_why(err));
 }
 
@@ -203,7 +185,7 @@ static int load(struct context *c, FILE *out)
     if (err == TD_OK)
         err = node_snapshot_adopt(c->database, &why);
     if (err != TD_OK)
-        return node_cli_fail(&c->cli, c->err, code_of(err), "%s", why.text);
+        return node_cli_fail(&c->cli, c->err, node_home_database_exit(err), "%s", why.text);
     fprintf(out, "%s: the state after block %" PRIu64 "\n", c->database, height);
     return NODE_EXIT_OK;
 }

@@ -331,3 +331,6 @@ enum node_health node_ops_health(const struct node_ops_view *view,
 bool node_ops_settle_problem(const struct node_ops_settling *s, char out[NODE_REASON_BYTES]);
 /* Why blocks have stopped, in a person's words ("2 of 4 online, need 3"); false: they come. */
 bool node_ops_cause(const struct node_ops_view *view, char out[NODE_REASON_BYTES]);
+
+/* Returns the mode's name, which is the same in /status and JSON-RPC. */
+const char *node_ops_mode(enum bft_mode mode);

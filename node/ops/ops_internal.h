@@ -29,8 +29,6 @@ void node_ops_family(struct node_ops_text *t, const char *name, const char *type
 void node_ops_duty_status(struct node_ops_text *t, const struct node_ops_view *v);
 void node_ops_duty_metrics(struct node_ops_text *t, const struct node_ops_view *v);
 
-const char *node_ops_mode(enum bft_mode mode);
-
 void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v);
 void node_ops_status(struct node_ops_text *t, const struct node_ops_view *v);
 /* The member "rollup" with a comma before it; `s` may be NULL. */

@@ -8,7 +8,6 @@
 #include "node/mempool/mempool.h"
 
 #define POOL_SENDERS 4096u
-#define POOL_GWEI UINT64_C(1000000000)
 
 struct pool_chain { /* what the port answers */
     uint64_t nonce[POOL_SENDERS];

@@ -15,11 +15,6 @@ static bool is_branch(uint8_t op)
     return op >= RV32_BEQ && op <= RV32_BGEU;
 }
 
-bool isa_reads_rs1(uint8_t op)
-{
-    return op != RV32_LUI && op != RV32_AUIPC && op != RV32_JAL;
-}
-
 bool isa_reads_rs2(uint8_t op)
 {
     return is_branch(op) || isa_stores(op) || (op >= RV32_ADD && op <= RV32_MULHU);
@@ -28,11 +23,6 @@ bool isa_reads_rs2(uint8_t op)
 bool isa_writes_rd(uint8_t op)
 {
     return !is_branch(op) && !isa_stores(op);
-}
-
-uint32_t isa_address(const struct rv32_insn *insn, uint32_t a)
-{
-    return (a + (uint32_t)insn->imm) & ~UINT32_C(3);
 }
 
 static uint32_t compute(uint8_t op, uint32_t a, uint32_t b)

@@ -21,14 +21,10 @@ struct isa_effect {
 };
 
 /* Which operands take part. */
-bool isa_reads_rs1(uint8_t op);
 bool isa_reads_rs2(uint8_t op);
 bool isa_writes_rd(uint8_t op);
 bool isa_loads(uint8_t op);
 bool isa_stores(uint8_t op);
-
-/* The address alone, before the word there is known. */
-uint32_t isa_address(const struct rv32_insn *insn, uint32_t a);
 
 void isa_execute(struct isa_effect *out, const struct rv32_insn *insn,
                  const struct isa_operands *in);

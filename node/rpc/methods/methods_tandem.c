@@ -7,6 +7,7 @@
 #include "chain/twin/twin.h"
 #include "consensus/message.h"
 #include "executor/volition.h"
+#include "node/ops/ops.h"
 #include "node/rpc/blocks/batches.h"
 #include "node/rpc/blocks/format.h"
 #include "node/rpc/blocks/load.h"
@@ -45,23 +46,6 @@ static void put_signer(struct node_text *t, const char *name, uint16_t signer)
         node_text_null(t);
     else
         node_text_quantity(t, signer);
-}
-
-static const char *mode_text(enum bft_mode mode)
-{
-    switch (mode) {
-    case BFT_MODE_STARTING:
-        return "starting";
-    case BFT_MODE_ACTIVE:
-        return "active";
-    case BFT_MODE_PASSIVE:
-        return "passive";
-    case BFT_MODE_FOLLOWER:
-        return "follower";
-    case BFT_MODE_HALTED:
-        return "halted";
-    }
-    return "unknown";
 }
 
 static const char *halt_text(enum bft_halt_reason reason)
@@ -211,7 +195,7 @@ static void status(struct node_rpc_call *c)
     put_quantity(t, "chainId", b->genesis->chain_id);
     put_hash(t, "genesisHash", &b->genesis->genesis_hash);
     put_quantity(t, "era", b->genesis->era.start.number);
-    put_name(t, "mode", mode_text(s.view.mode));
+    put_name(t, "mode", node_ops_mode(s.view.mode));
     put_bool(t, "syncing", s.syncing);
     put_quantity(t, "latest", heads.latest);
     put_quantity(t, "safe", heads.safe);
@@ -243,7 +227,7 @@ static void consensus(struct node_rpc_call *c)
     c->rpc->backend.status(c->rpc->backend.self, &s);
     const struct bft_view *v = &s.view;
     node_text_open(t, '{');
-    put_name(t, "mode", mode_text(v->mode));
+    put_name(t, "mode", node_ops_mode(v->mode));
     put_name(t, "halt", halt_text(v->halt));
     put_quantity(t, "epoch", v->epoch);
     put_quantity(t, "round", v->round);
