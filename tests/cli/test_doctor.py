@@ -162,7 +162,8 @@ class Doctor(Case):
     def test_without_a_sound_image(self):
         self.found_alone()
         alone = shutil.copy(BINARY, self.folder / "tandem")
-        self.assertEqual(list(self.failed("--prover.mode=cpu", binary=alone)), ["guest image", "guest of 0.3", "guest of 0.2"])
+        self.assertEqual(list(self.failed("--prover.mode=cpu", binary=alone)),
+                         ["guest image", "guest of 0.3", "guest of 0.2"])
         self.write("tandem-guest.elf", "\x7fELF")
         self.assertIn("damaged", self.failed("--prover.mode=cpu", binary=alone)["guest image"])
 

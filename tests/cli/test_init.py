@@ -58,8 +58,10 @@ class Init(Case):
         self.assertExit(0, *NEW, "--l1-chain-id", "5", "--deployer", ALICE)
         self.register("v", "--address", "node.example:4000", "--l1", "http://127.0.0.1:1", "--log.level=info")
         self.assertEqual(listed("v") - usual, {"l1.keystore", "signer.password_file", "upgrade.version", "log.level"})
-        self.assertExit(0, "init", "--home", "plain", "--mempool.max_txs=7", "--rpc.max_conns=8", "--storage.prune=90000")
-        self.assertEqual([self.options("plain")[name] for name in ("mempool.max_txs", "rpc.max_conns", "storage.prune")],
+        self.assertExit(0, "init", "--home", "plain", "--mempool.max_txs=7", "--rpc.max_conns=8",
+                        "--storage.prune=90000")
+        self.assertEqual([self.options("plain")[name]
+                          for name in ("mempool.max_txs", "rpc.max_conns", "storage.prune")],
                          ["7", "8", "90000"])
 
     def test_defaults_have_every_option_that_has_an_effect(self):

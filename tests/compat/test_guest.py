@@ -134,7 +134,8 @@ class Guest(unittest.TestCase):
                     f"entry 4 .* a guest image that no release has\n.*{variable}=FILE")
         fails_after("council", ("setVersion(uint64,uint64)", version + 1, 2),
                     f"version {version + 1} has the guest of release {release}")
-        upgrade = "l1", "upgrade", "--sender", net.dir / "l1/deployer", *["--capacity", CAPACITY] * (version == 2), *where
+        upgrade = ("l1", "upgrade", "--sender", net.dir / "l1/deployer", *["--capacity", CAPACITY] * (version == 2),
+                   *where)
         shutil.copy(other.with_name(file), other.with_name("tandem-guest.elf"))
         self.assertIn(f"installed with {variable}, not GUEST", run(other, *upgrade, code=78).stderr)
         if release == "0.3":

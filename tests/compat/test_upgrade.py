@@ -135,7 +135,8 @@ class FromRelease4(Stored):
         self.assertEqual([call["function"].split("(")[0] for call in operation["calls"]], ["add", "setVersion"])
         self.l1.pass_time(UPGRADE_S)
         self.upgrade("nothing", chain=1)
-        self.assertEqual([self.l1.read(self.council, "entryOf(uint64)", version)[0] for version in (2, 3, 4)], [2, 2, 3])
+        self.assertEqual([self.l1.read(self.council, "entryOf(uint64)", version)[0] for version in (2, 3, 4)],
+                         [2, 2, 3])
         self.assertIn("versions    2; also 3 and 4", self.tandem("l1", "status").stdout)
         self.assertEqual(self.verify().count("two guests prove version 2"), 1)
 

@@ -265,8 +265,8 @@ class Hashes(Case):
         self.dev("anvil_loadState", old("anvil_dumpState"))
         self.assertEqual(self.dev("eth_getCode", note, "latest"), old("eth_getCode", note, "latest"))
         self.assert_ethereums(self.dev, 1, 2)
-        for words in ("--protocol", 2), ("--protocol", 5), ("--protocol", 3, "--fork", old):
-            self.assertIn("--protocol", run(TANDEM, "dev", "--port", 0, *words, code=64).stderr)
+        for flags in ("--protocol", 2), ("--protocol", 5), ("--protocol", 3, "--fork", old):
+            self.assertIn("--protocol", run(TANDEM, "dev", "--port", 0, *flags, code=64).stderr)
 
     def test_a_block_counts_a_code_once(self):
         for node, is_shared in (self.dev, True), (self.start("--protocol", 3), False):

@@ -282,7 +282,8 @@ class Fallback(WithFolder):
         if skipped.returncode != 0:
             self.skipTest("no user namespaces here")
         self.confined = self.dir / "tandem"  # it may make no namespaces, as in a default Docker container
-        self.confined.write_text(f'#!/bin/sh\n[ "$1" = sim ] && exec unshare --user {TANDEM} "$@"\nexec {TANDEM} "$@"\n')
+        self.confined.write_text(f'#!/bin/sh\n[ "$1" = sim ] && exec unshare --user {TANDEM} "$@"\n'
+                                 f'exec {TANDEM} "$@"\n')
         self.confined.chmod(0o755)
 
     def test_a_test_of_a_network_runs_in_real_time_and_says_so(self):

@@ -99,7 +99,8 @@ def main():
         net.begin("--prover", "cpu", waits=True)
         walk = Walk(net, options.tandem)
         conversion = [walk.convert, lambda: walk.restore(options.old)] if options.convert else []
-        play(walk.begin_withdrawal, walk.upgrade, walk.update, *conversion, walk.raise_version, walk.equip, walk.pay_out)
+        play(walk.begin_withdrawal, walk.upgrade, walk.update, *conversion, walk.raise_version, walk.equip,
+             walk.pay_out)
 
 
 if __name__ == "__main__":
