@@ -27,7 +27,8 @@
 #define VERSION_2_FROM 4u
 #define VERSION_BLOCKS 32u
 #define BLOCKS (2u * VERSION_2_FROM + (EXEC_VERSION_MAX - 1u) * VERSION_BLOCKS)
-#define DAMAGES 10u /* of each run */
+#define DAMAGES 10u   /* of each run */
+#define FIRST_SEED 8u /* from which three chains reach everything */
 
 static struct td_rng slices;
 static struct td_arena memory;
@@ -216,7 +217,7 @@ int main(int argc, char **argv)
 {
     if (argc < 2 || td_mem_arena_new(&memory, EXEC_BLOCK_ARENA_BYTES) != TD_OK)
         return 64;
-    const uint64_t seed = released_setting("TD_SEED", 0);
+    const uint64_t seed = released_setting("TD_SEED", FIRST_SEED);
     const uint64_t chains = released_setting("TD_COUNT", strtoull(argv[1], NULL, 10));
     uint32_t passed = 0;
     released_load(argc - 1, argv + 1);
