@@ -316,7 +316,7 @@ Test(execution_hash, a_proof_demands_one_hint_in_each_block)
                               copies == 0 ? 0 : PART_WORDS);
             cr_expect_eq(edited_run_accepted(), copies == 1, "block %u, %u hints", block, copies);
         }
-        edited_run_splice(block, at, 2u * PART_WORDS, part, PART_WORDS - 1u);
+        edited_run_splice(block, at, (size_t)2 * PART_WORDS, part, PART_WORDS - 1u);
         cr_expect_not(edited_run_accepted(), "a short hint");
     }
 }

@@ -114,16 +114,16 @@ Test(shared_reads, a_load_that_runs_out_of_units_neither_counts_as_one_nor_is_gi
     for (uint32_t i = 0; i < 3; i++)
         cr_expect_eq(bed_receipt(i)->status, i == 1 ? EXEC_SUCCESS : EXEC_OUT_OF_NATIVE);
     const uint64_t paid =
-        (STARVING_GAS - 84u * EXEC_GAS_PER_BYTE_MAX) * EXEC_NATIVE_PER_GAS_MIN / each;
+        (STARVING_GAS - UINT64_C(84) * EXEC_GAS_PER_BYTE_MAX) * EXEC_NATIVE_PER_GAS_MIN / each;
     cr_assert_lt(paid, LONG_CODES);
     cr_expect_eq(beyond_receipts(), -(int64_t)(2u * (paid * each + WORD_UNITS)));
 }
 
 Test(shared_reads, the_block_pays_once_for_each_precompile_that_is_read)
 {
-    cr_expect_eq(CALLING(READS_PRECOMPILES), 3 * EXEC_NATIVE_V2_COLD_ACCOUNT);
+    cr_expect_eq(CALLING(READS_PRECOMPILES), INT64_C(3) * EXEC_NATIVE_V2_COLD_ACCOUNT);
     cr_expect_eq(CALLING(READS_PRECOMPILES, READS_PRECOMPILES),
-                 3 * EXEC_NATIVE_V2_COLD_ACCOUNT - (int64_t)WORD_UNITS);
+                 INT64_C(3) * EXEC_NATIVE_V2_COLD_ACCOUNT - (int64_t)WORD_UNITS);
 }
 
 Test(unshared_reads, version_3_counts_every_load_and_no_precompile, .fini = edited_run_close)
