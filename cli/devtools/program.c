@@ -23,7 +23,7 @@ static const char USAGE[] =
     "      from a description of its functions, write into generated/ beside it the dispatch in\n"
     "      C or Rust, NAME.h or NAME.rs, the ABI, NAME.json, and a Solidity interface, NAME.sol\n"
     "  tandem program pack ELF\n"
-    "      print its creation code, for a chain of protocol version 3\n"
+    "      print its creation code, for a chain of protocol version 3 or later\n"
     "  tandem program run ELF [CALLDATA…] [--constructor HEX] [--value WEI]\n"
     "      create it in an empty state, make each call with WEI, and show output, logs, gas,\n"
     "      faults and what it prints\n\n"
