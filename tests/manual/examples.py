@@ -163,6 +163,9 @@ class Examples(Reader):
         self.addCleanup(self.enter, "tandem testnet down")
         self.follow("start/local-network.md#In a dapp's CI", {"trap 'tandem testnet down' EXIT": ":"})
 
+    def test_fifth_validator(self):
+        self.assertIn("earned in all", self.follow("operate/join.md#Try it on a local network"))
+
     def test_volition(self):
         self.up("--data volition", key=1, proposer=9)
         self.enter(f"tandem bridge deposit 100 --token {self.net.token} --sender key.json")
@@ -222,6 +225,8 @@ class Examples(Reader):
         self.enter("rm node_modules")
         self.env["KEY"] = KEY
         self.assertIn("SUCCESSFUL", self.follow("use/dev.md#Foundry"))
+        self.env |= {"WHO": ALICE, "TO": BOB}
+        self.assertEqual(self.follow("use/dev.md#cast"), "true\n")
         store = {"input": "0x6001600755", "from": ALICE}
         traced = Client("http://127.0.0.1:8545")("debug_traceCall", store, "latest",
                                                  {"tracer": self.code("reference/tracing.md#JavaScript tracers")})
