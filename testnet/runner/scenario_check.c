@@ -6,6 +6,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
+#include "base/host/file.h"
 #include "td_version.h"
 #include "testnet/runner/scenario_run.h"
 
@@ -366,6 +367,30 @@ static void test_case(FILE *f, const char *name, bool good, const char *text)
     fputs("\"/></testcase>\n", f);
 }
 
+/* Writes all that precedes the closing quote of the suite's name. */
+static void begin_suite(FILE *f, const char *name)
+{
+    fputs("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuite name=\"", f);
+    escaped(f, name);
+}
+
+int scenario_junit_copy(const struct scenario_run *r, const char *from)
+{
+    size_t len;
+    char *text = (char *)td_file_read(from, SIZE_MAX / 2u, &len);
+    const char *rest = text != NULL ? strstr(text, "\" tests=\"") : NULL;
+    if (text != NULL && rest == NULL)
+        errno = EINVAL;
+    FILE *f = rest != NULL ? fopen(r->junit, "we") : NULL;
+    if (f != NULL) {
+        begin_suite(f, r->file);
+        fputs(rest, f);
+    }
+    free(text);
+    const bool good = f != NULL && !ferror(f);
+    return f != NULL && fclose(f) == 0 && good ? 0 : -1;
+}
+
 int scenario_junit(const struct scenario_run *r, const char *path)
 {
     uint32_t failed = 0;
@@ -376,8 +401,7 @@ int scenario_junit(const struct scenario_run *r, const char *path)
         failed += r->checks[i].good ? 0 : 1;
     for (uint32_t i = 0; i < r->s.expect_count; i++)
         failed += r->expects[i].good ? 0 : 1;
-    fputs("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuite name=\"", f);
-    escaped(f, r->file);
+    begin_suite(f, r->file);
     fprintf(f, "\" tests=\"%" PRIu32 "\" failures=\"%" PRIu32 "\" errors=\"0\">\n",
             r->check_count + r->s.expect_count, failed);
     for (uint32_t i = 0; i < r->check_count; i++)

@@ -299,3 +299,6 @@ void scenario_check(struct scenario_run *r);
 bool scenario_report(const struct scenario_run *r);
 /* 0, or -1 with errno. */
 int scenario_junit(const struct scenario_run *r, const char *path);
+/* Copies a simulated run's report to r->junit, and names its suite after r->file.  Returns 0, or -1
+ * with errno. */
+int scenario_junit_copy(const struct scenario_run *r, const char *from);

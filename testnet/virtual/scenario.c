@@ -57,8 +57,9 @@ static int collect(void *ctx, const char *disk, int code)
     char path[NODE_PATH_BYTES];
     int kept = NODE_EXIT_OK;
     if (r->junit != NULL && access(outside(path, disk, JUNIT), F_OK) == 0 &&
-        !simv_copy(path, r->junit))
-        kept = NODE_EXIT_CANT_CREATE;
+        scenario_junit_copy(r, path) != 0)
+        kept = node_cli_fail(&r->cli, r->err, NODE_EXIT_CANT_CREATE, "%s: %s", r->junit,
+                             strerror(errno));
     const bool keeps =
         r->keep || r->dir != NULL || (code != NODE_EXIT_OK && r->virtual.stop_at == NULL);
     if (keeps && access(outside(path, disk, TESTNET_VIRTUAL_NETWORK), F_OK) == 0 &&

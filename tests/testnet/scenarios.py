@@ -61,7 +61,7 @@ class Scenarios(unittest.TestCase):
             if OLD:
                 self.assertRegex(done.stdout, r"n\d+ ended: 78\n")
             suite = xml.etree.ElementTree.parse(junit).getroot()
-            self.assertEqual(suite.get("failures"), "0")
+            self.assertEqual((suite.get("name"), suite.get("failures")), (str(file), "0"))
             self.assertEqual(len(suite), int(suite.get("tests")))
             self.assertGreater(len(suite), 6)
         return done
