@@ -116,7 +116,8 @@ static bool damage_is_harmless(struct random_blocks *r, bool rewritten)
 
 static uint32_t version_at(uint64_t number)
 {
-    const uint64_t version = (number + 2u * VERSION_BLOCKS - VERSION_2_FROM) / VERSION_BLOCKS;
+    const uint64_t version =
+        (number + UINT64_C(2) * VERSION_BLOCKS - VERSION_2_FROM) / VERSION_BLOCKS;
     return version < EXEC_VERSION_MAX ? (uint32_t)version : EXEC_VERSION_MAX;
 }
 
