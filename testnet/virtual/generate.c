@@ -556,20 +556,27 @@ static void write_upgrade(struct generator *g, uint32_t node, uint32_t at_ms)
     write_set(g, "nodes", 1u << node);
 }
 
+static void write_await_version(struct generator *g, uint32_t version, const char *at,
+                                const char *then)
+{
+    fprintf(g->out,
+            "\n[[command]]\nname = \"version-%" PRIu32
+            "\"\nnode = \"n3\"\nat = \"%s\"\ntimeout = \"3m\"\n"
+            "run = \"\"\"\nuntil tandem status --json | grep -q '\"protocol\": *{ *\"version\": "
+            "*%" PRIu32 "'\n"
+            "do sleep 1; done\n%s\"\"\"\n",
+            version, at, version, then);
+}
+
 /* Three validators consent to protocol version 4 when they next start, the last by `at_ms`.  The
  * power fails while the chain changes over, and the fourth is updated only afterwards. */
 static void write_activation(struct generator *g, uint32_t at_ms, uint32_t end_ms)
 {
-    static const char *const HAS_VERSION =
-        "tandem status --json | grep -q '\"protocol\": *{ *\"version\": *";
-    fprintf(g->out,
-            "\n[[command]]\nname = \"consent\"\nat = \"setup\"\ntimeout = \"3m\"\nrun = \"\"\"\n"
-            "until %s3'; do sleep 1; done\n"
-            "cd $TANDEM_TESTNET && sed -i 's/^version = 3$/version = 4/' n[012]/tandem.toml\n"
-            "sync n[012] n[012]/tandem.toml\"\"\"\n"
-            "\n[[command]]\nname = \"version-4\"\nnode = \"n3\"\nat = \"end\"\n"
-            "run = \"\"\"%s4'\"\"\"\n",
-            HAS_VERSION, HAS_VERSION);
+    write_await_version(
+        g, 3, "setup",
+        "cd $TANDEM_TESTNET && sed -i 's/^version = 3$/version = 4/' n[012]/tandem.toml\n"
+        "sync n[012] n[012]/tandem.toml\n");
+    write_await_version(g, 4, "end", "");
     for (uint32_t node = 0; node < VALIDATORS - 1u; node++)
         write_upgrade(g, node, node == 0 ? at_ms : below(g, at_ms + 1u));
     begin_fault(g, "power", at_ms + 1000u, 3u * LONGEST_MS);
