@@ -386,7 +386,8 @@ static uint32_t write_random_faults(struct generator *g, uint32_t at_ms, uint32_
 static void write_failing_starts(struct generator *g, uint32_t at_ms)
 {
     static const char *const CALLS[] = {"open", "read", "read"};
-    const uint32_t node = below(g, g->recipe->mode == HUNT_OLD ? 2u : g->nodes),
+    /* The nodes of another release come last, and are spared. */
+    const uint32_t node = below(g, (uint32_t)__builtin_ctz(g->old_nodes | 1u << g->nodes)),
                    choice = below(g, 4);
     char target[32];
     if (choice == 0)
