@@ -4,6 +4,11 @@ OLD ?=
 
 ##@ Measure
 
+figures: test-build npm-protocols ## the manual's main figures, on an idle machine (half an hour); rewrites the pages
+	@ninja -C $(BUILD) -j $(JOBS) meson-benchmark-prereq tests/bench/guest_profile
+	@old=$(or $(OLD),$$(tools/old_release.sh 0.4)); python3 -m tests.bench.record $(BUILD) "$$old"
+	@python3 tools/lint/figures.py
+
 scale: test-build ## many cores, a large state, a long history and provers, beside release 0.3 (an hour); ARGS names parts
 	@old=$(or $(OLD),$$(tools/old_release.sh 0.3)); python3 -m tests.bench.scale $(BUILD) "$$old" $(ARGS)
 

@@ -1,7 +1,7 @@
 # Each gate is one test; test_gates.py proves that each gate bites, test_tools.py tests the tools.
 python = find_program('python3')
 lint = files('../../tools/lint/run.py')
-lint_gates = ['layers', 'purity', 'format', 'spelling', 'citations', 'length', 'width', 'asserts', 'paths', 'links', 'codes', 'signatures', 'harness', 'versions', 'replay', 'metrics']
+lint_gates = ['layers', 'purity', 'format', 'spelling', 'citations', 'length', 'width', 'asserts', 'paths', 'links', 'codes', 'signatures', 'harness', 'versions', 'replay', 'metrics', 'figures']
 foreach gate : lint_gates
   test('lint-' + gate, python, args: [lint, '--root', meson.project_source_root(), gate],
     suite: 'lint', timeout: 120)

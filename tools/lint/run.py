@@ -11,7 +11,7 @@ import sys
 from tree import Skip, Tree
 
 GATES = ["layers", "purity", "format", "spelling", "citations", "length", "width", "asserts", "paths", "links",
-         "codes", "signatures", "harness", "versions", "replay", "metrics"]
+         "codes", "signatures", "harness", "versions", "replay", "metrics", "figures"]
 FAULTS_SHOWN = 40
 
 

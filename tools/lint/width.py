@@ -2,6 +2,7 @@
 the one above it after an empty first cell is rendered as a row of its own."""
 import re
 
+from figures import FIGURE
 from tree import Tree
 
 TITLE = "no line of *.md over 120 columns, and no table row continued in the next"
@@ -15,6 +16,7 @@ def check(tree: Tree) -> list[str]:
         for number, line in enumerate((tree.root / path).read_text(encoding="utf-8").splitlines(), 1):
             if in_table and re.match(r" *\| *\|", line):
                 faults.append(f"{path}:{number}: the first cell is empty; join the row with the one above")
+            line = FIGURE.sub(r"\1", line)
             in_table = line.lstrip().startswith("|")
             if len(line) > COLUMNS_MAX and not in_table:
                 faults.append(f"{path}:{number}: {len(line)} columns; wrap it at {COLUMNS_MAX}")
