@@ -7,7 +7,7 @@ import math
 import pathlib
 import re
 
-from tree import Tree, line_of
+from tree import Tree
 
 TITLE = "the pages' figures are those of the benchmarks' data file"
 DATA = "docs/reference/figures.json"
@@ -28,15 +28,16 @@ def evaluate(formula: str, figures: dict[str, float]) -> str:
     return written(eval(formula, {"__builtins__": FUNCTIONS}, figures))
 
 
-def measured(tree: Tree) -> dict[str, float]:
-    return json.loads(tree.text(DATA)) if DATA in tree.paths else {}
+def measured(root: pathlib.Path) -> dict[str, float]:
+    return dict(json.loads((root / DATA).read_text(encoding="utf-8"))) if (root / DATA).exists() else {}
 
 
 def check(tree: Tree) -> list[str]:
-    figures, faults, used = measured(tree), [], set()
-    for path in tree.markdown():
-        for found in FIGURE.finditer(tree.text(path)):
-            where = f"{path}:{line_of(tree.text(path), found.start())}"
+    figures, faults, used = measured(tree.root), [], set()
+    for path in (path for path in tree.paths if path.endswith(".md")):
+        text = (tree.root / path).read_text(encoding="utf-8")
+        for found in FIGURE.finditer(text):
+            where = f"{path}:{len(text[:found.end()].splitlines())}"
             used.update(re.findall(r"\w+", found[2]))
             try:
                 if found[1] != (value := evaluate(found[2], figures)):
@@ -46,13 +47,14 @@ def check(tree: Tree) -> list[str]:
     return faults + [f"{DATA}: no page uses {name}" for name in figures if name not in used]
 
 
-def rewrite(tree: Tree) -> None:
-    figures = measured(tree)
-    for path in tree.markdown():
-        text = FIGURE.sub(lambda found: f"{evaluate(found[2], figures)}<!--={found[2]}-->", tree.text(path))
-        if text != tree.text(path):
-            (tree.root / path).write_text(text, encoding="utf-8")
+def rewrite(root: pathlib.Path) -> None:
+    figures = measured(root)
+    for page in (*root.glob("*.md"), *root.glob("docs/**/*.md")):
+        text = page.read_text(encoding="utf-8")
+        if FIGURE.search(text):
+            page.write_text(FIGURE.sub(lambda found: f"{evaluate(found[2], figures)}<!--={found[2]}-->", text),
+                            encoding="utf-8")
 
 
 if __name__ == "__main__":
-    rewrite(Tree(pathlib.Path(__file__).resolve().parents[2]))
+    rewrite(pathlib.Path(__file__).resolve().parents[2])
