@@ -14,6 +14,7 @@
 #include "base/core/assert.h"
 #include "base/core/limits.h"
 #include "executor/block/costs.h"
+#include "executor/crypto/secp_batch.h"
 #include "executor/evm/frame.h"
 #include "tests/executor/block/guest.h"
 #include "tests/executor/evm/world.h"
@@ -22,8 +23,9 @@
 #define CODES 0xb00000u /* and on: 24,576 bytes each, all different */
 #define FULL_GAS 100000000u
 #define DEEP_LEAVES UINT32_C(0xB504F333)
-/* What the meter leaves out: the state's own structure, first chunks and tables, alignment. */
-#define BESIDE_METER ((size_t)128 << 10)
+/* What the meter leaves out: the state's own structure, first chunks and tables, alignment, and
+ * the run's batch of signatures, for which executor/guest/main.c leaves room. */
+#define BESIDE_METER (((size_t)128 << 10) + EXEC_SECP_BATCH_BYTES)
 /* What the guest keeps for frames: executor/block.h. */
 #define GUEST_FRAME_BYTES ((size_t)EXEC_GUEST_FRAME_MIB << 20)
 

@@ -46,16 +46,22 @@ static void open_newest(void)
 
 TestSuite(shared_reads, .init = open_newest, .fini = edited_run_close);
 
+/* Published bytes are charged at once, but used only when their chunk is closed. */
+static uint64_t charged_without_data(void)
+{
+    const struct exec_result *r = &bed->l.result;
+    return r->native_charged - (r->data_on.len + r->data_off.len) * EXEC_NATIVE_V2_CHUNK_BYTE;
+}
+
 /* Returns what the last block counts beyond its receipts and its own price. */
 static int64_t beyond_receipts(void)
 {
     const struct exec_result *r = &bed->l.result;
-    uint64_t units = EXEC_NATIVE_V2_BLOCK +
-                     EXEC_NATIVE_OF(exec_cursor_version(&bed->l.cursor), SHARED) +
-                     r->pubdata_bytes * EXEC_NATIVE_V2_CHUNK_BYTE;
+    uint64_t units =
+        EXEC_NATIVE_V2_BLOCK + EXEC_NATIVE_OF(exec_cursor_version(&bed->l.cursor), SHARED);
     for (uint32_t i = 0; i < bed->l.block.payload_count; i++)
         units += bed_receipt(i)->native_used;
-    cr_expect_eq(r->native_used, r->native_charged);
+    cr_expect_eq(r->native_used, charged_without_data());
     return (int64_t)(r->native_used - units);
 }
 
@@ -141,7 +147,7 @@ Test(shared_reads, a_signature_without_a_key_counts_its_full_recovery)
     chain_add(bed, &tx);
     bed_block(false);
     const struct exec_result *r = &bed->l.result;
-    cr_expect_eq(r->native_used - r->native_charged,
+    cr_expect_eq(r->native_used - charged_without_data(),
                  EXEC_NATIVE_V4_SHARED + exec_native_hashing(4, bytes) +
                      exec_native_decoding(4, bytes) + EXEC_NATIVE_V4_SENDER +
                      EXEC_NATIVE_V4_BAD_SIGNATURE);

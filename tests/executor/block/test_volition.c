@@ -341,14 +341,18 @@ Test(volition, each_word_of_the_second_witness_counts)
     bed_block(false);
     uint32_t *words = bed->l.writer.words;
     (void)chain_run_words(bed, &count);
-    const size_t part = count - bed->l.off_witness.word_count - 2u;
-    for (size_t i = part; i < count; i++) {
+    /* The execution hash follows with its tag.  It is an input, so any value has a proof. */
+    const size_t behind =
+        exec_has_eth_header(exec_cursor_version(cursor), false) ? 1u + TD_HASH_BYTES / 4u : 0;
+    const size_t end = count - behind, part = end - bed->l.off_witness.word_count - 2u;
+    for (size_t i = part; i < end; i++) {
         words[i] ^= 1u;
         cr_expect_neq(bed_replay(), TD_OK, "word %zu", i - part);
         words[i] ^= 1u;
     }
-    words[bed->l.writer.block_at] -= (uint32_t)(count - part);
-    bed->l.writer.need = part;
+    words[bed->l.writer.block_at] -= (uint32_t)(end - part);
+    memmove(words + part, words + end, behind * sizeof *words);
+    bed->l.writer.need = part + behind;
     cr_expect_eq(bed_replay(), TD_E_CORRUPT, "without it");
 }
 
