@@ -51,7 +51,7 @@ def processes(net, word="start"):
         with contextlib.suppress(OSError):
             words = pathlib.Path(f"/proc/{pid}/cmdline").read_text().split("\0")
             if word in words and any(w.startswith(f"{net.dir}/") for w in words):
-                yield pid
+                yield int(pid)
 
 
 def off_their_second(name, net, began, ended):
