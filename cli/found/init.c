@@ -285,7 +285,8 @@ static const char *next_step(const struct node_init *n, const struct node_genesi
         return n->has_key ? "the key has no sign guard; see what to do with tandem doctor"
                           : "the validator key does not open; see what to do with tandem doctor";
     if (!n->has_key && !remote)
-        return "set node.role = \"follower\", or for a new validator tandem init --validator";
+        return "set node.role = \"follower\"; or `tandem keys import` a validator that you move; "
+               "or for a new validator tandem init --validator";
     if (node_config_count(&n->cli->config, NODE_OPT_SIGNER_NODES) > 0)
         return "tandem signer";
     if (l1 && !remote && node_genesis_validator(g, &n->key.addr) == NULL)

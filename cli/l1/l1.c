@@ -112,39 +112,56 @@ int l1_account(struct l1_command *c)
 
 /* ---- dispatch */
 
-static const char OPTIONS[] =
-    "  --l1 URL          a node of L1; else [l1] endpoints\n"
-    "  --genesis FILE    the chain; else the home's\n"
-    "  --sender FILE     keystore or hex key of the account that pays; else [l1] keystore\n"
-    "  --sender-password-file F  opens that keystore\n"
-    "  --contracts DIR   what forge compiled (by default those that come with this program)\n"
-    "  --source DIR      compile them first, in that checkout: minutes, with npm's packages\n"
-    "  --governor ADDR   who may schedule upgrades; development chains: the account that pays\n"
-    "  --stake-unit AMT  the stake that weighs 1 (1ether); amounts: 32ether, 1.5gwei, or wei\n"
-    "  --fund AMT        for the L1 account of each validator, and of any other HOME named\n"
-    "  --council LIST    twelve addresses with commas; none (the default); or development\n"
-    "  --governance STAGE  stage1 (the default); or stage2: upgrades wait 45 days, and the\n"
-    "                    council acts only on a proven fault\n"
-    "  --data MODE       deploy: rollup (the default); or validium or volition, with\n"
-    "  --committee LIST  up to 16 addresses with commas; or development\n"
-    "  --admission ADDR  deploy: validators join only when this account admits them\n"
-    "  --no-council      deploy: accept that nobody can freeze a production chain\n"
-    "  --open            deploy: accept that anybody can buy its quorum\n"
-    "  --inbox-rate GAS  of requests a second that pays no surcharge; else from the genesis\n"
-    "  --capacity UNITS  upgrade: declare what the provers sustain a second; sets the inbox rate\n"
-    "  --back            pay the genesis balances into the bridge; until then no funds move\n"
-    "  --test-token      development chains: also deploy a token for the ten known accounts\n"
-    "  --registry ADDR   as `tandem l1 account` names it to who deploys\n"
-    "  --owner ADDR      whose the stake is\n"
-    "  --wait            upgrade: also wait for the timelock, and until L1 cannot undo it\n"
-    "  " L1_UNSIGNED_USAGE "  upgrade: write the call of that proposer to FILE;\n"
-    "                    the sender still pays for what anybody may send\n"
-    "  --proofs KIND     hash (the default); or pairing: a tenth of the gas, with a trusted "
-    "set-up\n"
-    "  --setup FILE      that set-up (prover.setup); verify needs it too\n"
-    "  --provisional     accept that no release has proven with that file\n"
-    "  --dry-run         deploy: print owners, addresses and cost, and send nothing\n"
-    "  --upgrade         deploy: then go on as `tandem l1 upgrade --wait`\n\n"
+/* Every subcommand accepts every option, but its help lists only those that it reads. */
+static const struct {
+    const char *commands, *lines;
+} OPTIONS[] = {
+    {"deploy upgrade verify status", "  --l1 URL          a node of L1; else [l1] endpoints\n"},
+    {"deploy upgrade verify status register", "  --genesis FILE    the chain; else the home's\n"},
+    {"deploy upgrade account",
+     "  --sender FILE     keystore or hex key of the account that pays; else [l1] keystore\n"
+     "  --sender-password-file F  opens that keystore\n"},
+    {"deploy upgrade verify build",
+     "  --contracts DIR   what forge compiled (by default those that come with this program)\n"
+     "  --source DIR      compile them first, in that checkout: minutes, with npm's packages\n"},
+    {"deploy verify",
+     "  --governor ADDR   who may schedule upgrades; development chains: the account that pays\n"},
+    {"deploy",
+     "  --stake-unit AMT  the stake that weighs 1 (1ether); amounts: 32ether, 1.5gwei, or wei\n"
+     "  --fund AMT        for the L1 account of each validator, and of any other HOME named\n"},
+    {"deploy upgrade",
+     "  --council LIST    twelve addresses with commas; none (the default); or development\n"
+     "  --governance STAGE  stage1 (the default); or stage2: upgrades wait 45 days, and the\n"
+     "                    council acts only on a proven fault\n"},
+    {"deploy", "  --data MODE       deploy: rollup (the default); or validium or volition, with\n"
+               "  --committee LIST  up to 16 addresses with commas; or development\n"
+               "  --admission ADDR  deploy: validators join only when this account admits them\n"
+               "  --no-council      deploy: accept that nobody can freeze a production chain\n"
+               "  --open            deploy: accept that anybody can buy its quorum\n"},
+    {"deploy upgrade",
+     "  --inbox-rate GAS  of requests a second that pays no surcharge; else from the genesis\n"},
+    {"upgrade", "  --capacity UNITS  upgrade: declare what the provers sustain a second; sets the "
+                "inbox rate\n"},
+    {"deploy upgrade",
+     "  --back            pay the genesis balances into the bridge; until then no funds move\n"},
+    {"deploy",
+     "  --test-token      development chains: also deploy a token for the ten known accounts\n"},
+    {"register", "  --registry ADDR   as `tandem l1 account` names it to who deploys\n"
+                 "  --owner ADDR      whose the stake is\n"},
+    {"upgrade",
+     "  --wait            upgrade: also wait for the timelock, and until L1 cannot undo it\n"
+     "  " L1_UNSIGNED_USAGE "  upgrade: write the call of that proposer to FILE;\n"
+     "                    the sender still pays for what anybody may send\n"},
+    {"deploy upgrade",
+     "  --proofs KIND     hash (the default); or pairing: a tenth of the gas, with a trusted "
+     "set-up\n"},
+    {"deploy upgrade verify",
+     "  --setup FILE      that set-up (prover.setup); verify needs it too\n"},
+    {"deploy upgrade", "  --provisional     accept that no release has proven with that file\n"},
+    {"deploy", "  --dry-run         deploy: print owners, addresses and cost, and send nothing\n"
+               "  --upgrade         deploy: then go on as `tandem l1 upgrade --wait`\n"},
+};
+static const char EXIT_CODES[] =
     "Exit: 0 done; 1 the contracts do not say what they should; 66 no such file; 69 L1 does not "
     "answer;\n78 genesis, account or options do not fit.\n";
 
@@ -180,13 +197,23 @@ static const struct {
 };
 #define COMMANDS_COUNT (sizeof COMMANDS / sizeof COMMANDS[0])
 
+/* Of that subcommand, or of all for "". */
+static void print_options(FILE *to, const char *command)
+{
+    fputc('\n', to);
+    for (size_t i = 0; i < sizeof OPTIONS / sizeof OPTIONS[0]; i++)
+        if (strstr(OPTIONS[i].commands, command) != NULL)
+            fputs(OPTIONS[i].lines, to);
+    fprintf(to, "\n%s", EXIT_CODES);
+}
+
 static void print_usage(FILE *to)
 {
     fputs("usage: tandem l1 COMMAND …\n\n", to);
     for (size_t i = 0; i < COMMANDS_COUNT; i++)
         fprintf(to, "  tandem l1 %s %s\n      %s\n", COMMANDS[i].name, COMMANDS[i].words,
                 COMMANDS[i].about);
-    fprintf(to, "\n%s", OPTIONS);
+    print_options(to, "");
 }
 
 static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
@@ -225,8 +252,13 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
         {.name = "--from", .value = &c->cold.from},
     };
     snprintf(name, sizeof name, "l1 %s", COMMANDS[which].name);
-    snprintf(usage, sizeof usage, "usage: tandem l1 %s %s\n      %s\n\n%s", COMMANDS[which].name,
-             COMMANDS[which].words, COMMANDS[which].about, OPTIONS);
+    FILE *text = fmemopen(usage, sizeof usage, "w");
+    if (text == NULL)
+        return NODE_EXIT_INTERNAL;
+    fprintf(text, "usage: tandem l1 %s %s\n      %s\n", COMMANDS[which].name, COMMANDS[which].words,
+            COMMANDS[which].about);
+    print_options(text, COMMANDS[which].name);
+    (void)fclose(text);
     const struct node_cli_spec spec = {.command = name,
                                        .usage = usage,
                                        .flags = flags,

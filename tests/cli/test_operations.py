@@ -85,6 +85,11 @@ class Operations(Case):
                     known = flag.lstrip("-") in defaults() if "." in flag else flag in usage.stdout
                     self.assertTrue(known, f"{flag} is not in the help")
 
+    def test_the_help_of_an_l1_command_has_only_its_own_options(self):
+        deploy, verify = (set(FLAG.findall(tandem("l1", name, "--help").stdout)) for name in ("deploy", "verify"))
+        self.assertEqual({"--governor", "--council", "--owner"} & deploy, {"--governor", "--council"})
+        self.assertEqual({"--governor", "--council", "--owner"} & verify, {"--governor"})
+
     def test_configurations_of_the_manual_are_read(self):
         """tests/testnet runs the scenarios, and tests/services the offers."""
         found = [(page, text) for page, text in blocks("toml") if not re.search(r"^\[(network|\[offer)", text, re.M)]
