@@ -1,5 +1,5 @@
 project('tandem', 'c',
-  version: '0.5.0-dev',
+  version: '0.5.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0',
   default_options: ['c_std=c17', 'warning_level=3', 'buildtype=release', 'b_ndebug=false'])

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """`make upgrade-stored`: a stored network of each release goes on with this build. A worker does the jobs that it
-left, the release's verifier on L1 accepts the proof, and the pending withdrawal is claimed. Then the contracts are
-upgraded, and the chain raises to protocol version 4."""
+left, the release's verifier on L1 accepts the proof, and the pending withdrawal is claimed. Then the contracts of
+a release before 0.5 are upgraded, and its chain raises to protocol version 4."""
 import functools
 
 from tests.compat.upgrade import CAPACITY, activate
@@ -14,7 +14,7 @@ from tests.lib.stored import Stored
 from tests.lib.walk import arguments, play
 from tools.lib.abi import ETHER
 
-NETWORKS = {"0.2": "rollup", "0.3": "volition", "0.4": "volition"}
+NETWORKS = {"0.2": "rollup", "0.3": "volition", "0.4": "volition", "0.5": "volition"}
 
 
 def go_on(options, release, name):
@@ -27,9 +27,10 @@ def go_on(options, release, name):
         check(net.wait_finalized(int(withdrawal["blockNumber"], 16)), "L1 accepted its proof, and finalized it")
         collect(net.accounts[1], net.expected["withdrawal"], 2 * ETHER)
         check(net.await_commit(net.expected["head"] + 1), "the withdrawal is claimed, and new blocks are committed")
-        upgrade_contracts(net, *["--capacity", CAPACITY] * (release == "0.2"))
-        activate(net)
-        passed("one upgrade has taken it to version 4")
+        if release < "0.5":
+            upgrade_contracts(net, *["--capacity", CAPACITY] * (release == "0.2"))
+            activate(net)
+            passed("one upgrade has taken it to version 4")
 
 
 if __name__ == "__main__":

@@ -22,7 +22,7 @@ compat_emulates = is_variable('released_fixture')
 compat_blocks = executable('test_compat_blocks', 'test_blocks.c',
   c_args: compat_emulates ? ['-DTD_GUESTS=' + ','.join(compat_guests)] : [],
   dependencies: [compat_emulates ? released_fixture : chain_fixture, criterion])
-foreach release : ['0.2', '0.3']
+foreach release : ['0.2', '0.3', '0.5']
   blocks = custom_target(input: f'../fixtures/release-@release@/blocks.xz', output: 'blocks-' + release,
     command: [find_program('python3'), '-c', 'import lzma, sys; open(sys.argv[2], "wb").write(lzma.open(sys.argv[1]).read())',
       '@INPUT@', '@OUTPUT@'], build_by_default: true)
@@ -43,6 +43,7 @@ foreach name, args : {
   'validium': [files('test_networks.py'), '0.2', 'validium', tandem],
   'volition': [files('test_networks.py'), '0.3', 'volition', tandem],
   'orders': [files('test_networks.py'), '0.4', 'volition', tandem],
+  'version-4': [files('test_networks.py'), '0.5', 'volition', tandem],
 }
   test('compat-' + name, find_program('python3'), args: args, depends: guest_default,
     suite: ['e2e', 'compat'] + (name == 'layouts' ? ['long'] : []), timeout: 900, env: test_env)

@@ -20,7 +20,6 @@ from tests.lib.dev import Dev
 from tests.lib.network import PATIENCE_S, SETTLE
 from tests.lib.paths import FIXTURES, FORGE_OUT, ROOT, scratch
 from tests.lib.proofs import prove
-from tests.lib.stored import GUESTS
 from tests.lib.two_chains import Pair
 from tools.lib.abi import ETHER, ZERO, calldata
 from tools.lib.process import run
@@ -36,7 +35,7 @@ def settle_the_raise(net):
     """With a mock verifier, so that the waiting jobs are of the new version."""
     for chain in net.chains:
         chain.await_contracts()
-        wait_for("the raise is committed", lambda: chain.protocol(block=hex(chain.status()["lastBlock"])) == 3)
+        wait_for("the raise is committed", lambda: chain.protocol(block=hex(chain.status()["lastBlock"])) == 4)
     for chain in net.chains:
         prove(chain)
 
@@ -90,6 +89,8 @@ def answers(chain, facts):
     found, head = list(map(chain.l2.block, range(status["lastBlock"] + 1))), hex(status["lastBlock"])
     calls = [("eth_getBlockByNumber", block["number"], False) for block in found
              if block["transactions"] or int(block["number"], 16) % 16 == 0]
+    calls += [("eth_getBlockByHash", name, False) for name in (found[-1]["hash"], found[-1]["extraData"])]
+    calls += [("tandem_getTurns", validator, head) for validator in sorted({block["miner"] for block in found[-8:]})]
     calls += [("eth_getTransactionReceipt", tx) for block in found for tx in block["transactions"]]
     calls += [(method, who, head) for method in ("eth_getBalance", "eth_getTransactionCount")
               for who in (PAYEE, *(account.address for account in chain.accounts[1:3]))]
@@ -183,10 +184,17 @@ def store(name, content):
     (FOLDER / name).write_bytes(lzma.compress(content, preset=PRESET))
 
 
+def record_the_layouts():
+    """Unless an earlier release has the same."""
+    current = layouts(ROOT)
+    if all(json.loads(lzma.decompress(file.read_bytes())) != current for file in FIXTURES.glob("*/layouts.json.xz")):
+        store("layouts.json.xz", json.dumps(current, indent=1).encode())
+
+
 def record_the_guest():
     """Unless an earlier release has it, and so has its blocks and keys."""
     digest = hashlib.sha256((TANDEM.parent / "tandem-guest.elf").read_bytes()).hexdigest()
-    if not any(digest in (FIXTURES / f"release-{release}/guest.sha256").read_text() for release in GUESTS):
+    if not any(digest in file.read_text() for file in FIXTURES.glob("*/guest.sha256") if file.parent != FOLDER):
         store("blocks.xz", subprocess.check_output(TANDEM.parent / "tests/compat/record_blocks"))
         (FOLDER / "keys.txt").write_text(run(TANDEM, "prover", "keys").stdout)
         (FOLDER / "guest.sha256").write_text(f"{digest}  tandem-guest.elf\n")
@@ -195,7 +203,7 @@ def record_the_guest():
 def main():
     build_contracts(TANDEM, FORGE_OUT)
     FOLDER.mkdir(exist_ok=True)
-    store("layouts.json.xz", json.dumps(layouts(ROOT), indent=1).encode())
+    record_the_layouts()
     record_the_guest()
     with scratch(dir=ROOT, prefix="build-") as folder:  # beside the build, so that it finds the checkout's files
         tandem = without_copyleft(folder)

@@ -6,7 +6,8 @@
 #include "tests/executor/block/random.h"
 
 #define BLOCKS 400u
-#define SEED 30u
+#define BLOCKS_OF_VERSION_3 64u /* a version begins with an epoch */
+#define SEED 50u
 
 static struct random_blocks r;
 
@@ -59,7 +60,6 @@ int main(void)
     uint32_t rebated = 0;
     random_blocks_init_on(&r, chain_new_v2(), SEED);
     r.c->l.slopes = false;
-    r.c->version = 3;
     for (uint32_t i = 0; i < CHAIN_KEYS; i++)
         put_account(r.c, &r.c->addr[i]);
     for (struct td_addr a = {{[18] = 0xc0}}; chain_account(r.c, &a) != NULL; a.b[19]++)
@@ -67,6 +67,7 @@ int main(void)
     put_u32(0);
     for (uint32_t i = 0; i < BLOCKS; i++) {
         chain_run_begin(r.c);
+        r.c->version = i < BLOCKS_OF_VERSION_3 ? 3 : 4;
         r.c->era_start = i % 128u == 64; /* closes off-chain storage */
         if (i % 2u == 0)
             random_block(&r);

@@ -49,7 +49,7 @@ class Guest(unittest.TestCase):
         return run(sys.executable, ROOT / "tools/guest_image.py", *words, self.folder / "out", code=code).stderr
 
     def test_the_images_and_all_keys_are_the_releases(self):
-        for release, name in (("0.2", "0.2"), ("0.3", "0.3"), ("0.3", "0.4")):
+        for release, name in (("0.2", "0.2"), ("0.3", "0.3"), ("0.3", "0.4"), ("0.5", "0.5")):
             stored = FIXTURES / f"release-{release}"
             digest, keys = (stored / "guest.sha256").read_text(), (stored / "keys.txt").read_text()
             self.assertEqual(hashlib.sha256(IMAGES[release].read_bytes()).hexdigest(), digest.split()[0])

@@ -65,7 +65,7 @@ class Network(unittest.TestCase):
             self.assertTrue(net.chains[1].accounts[8].run("gov", "tee")["on"])
             self.check_the_change_of_guest(net, jobs)
             upgrade.check_forged_history(net, old)
-        if NAME == "volition":
+        if NAME == "volition" and RELEASE < "0.5":
             upgrade.upgrade_running(net)
             self.check_the_faster_guest(net, jobs)
         verifier = net.mock_verifier()
@@ -85,7 +85,9 @@ class Network(unittest.TestCase):
             for chain, old in ((third, True), (upgrade.create_chain(net, 78), False)):
                 said = upgrade.tandem(net, "l1", "verify", *chain).stdout
                 self.assertEqual(("capacity undeclared" in said, "not slashable" in said), (old, old))
-        upgrade.activate(net)
+        if RELEASE < "0.5":
+            upgrade.activate(net)
+        self.assertEqual(net.protocol(), 4)
 
     def check_files(self, chain):
         for home in chain.dir.glob("n[0-9]"):

@@ -86,9 +86,9 @@ class Released(unittest.TestCase):
 
     def test_they_have_the_code_of_the_stored_l1(self):
         pinned = {}
-        for release, file, least in (("0.4", "volition", 26), ("0.3", "volition", 26), ("0.2", "rollup", 15),
-                                     ("0.1", "network/network", 5)):
-            pinned |= artifacts(release)
+        for release, file, least in (("0.4", "volition", 26), ("0.5", "volition", 26), ("0.3", "volition", 26),
+                                     ("0.2", "rollup", 15), ("0.1", "network/network", 5)):
+            pinned |= artifacts(release)  # none for 0.5, which changed no contract
             with self.subTest(release), tarfile.open(FIXTURES / f"release-{release}/{file}.tar.xz") as archive:
                 (state,) = (name for name in archive.getnames() if name.endswith("l1/state.json"))
                 accounts = json.load(archive.extractfile(state))["accounts"]

@@ -11,7 +11,7 @@ CAPACITY, INBOX_RATE = 2_000_000, 15_625
 RISKS = {"0.2": ["Chain is that of release 0.2", "Bridge is that of release 0.2",
                  "capacity undeclared: a minority can drop final blocks", "one key decides after a fault",
                  "operations never expire"],
-         "0.3": ["Chain is that of release 0.3", "the proposer decides alone"], "0.4": []}
+         "0.3": ["Chain is that of release 0.3", "the proposer decides alone"], "0.4": [], "0.5": []}
 
 
 def tandem(chain, *words, code=0):
