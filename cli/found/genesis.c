@@ -15,7 +15,7 @@ static const struct {
     {"new", "genesis new",
      "usage: tandem genesis new --name NAME --chain-id N --fee-vault ADDR --l1 URL [KEY=VALUE]…\n\n"
      "Writes a draft for the validators. KEY=VALUE sets any other key, such as epochLength=600.\n\n"
-     "  --profile P       production (default), testnet, or development, which needs no flags;\n"
+     "  --profile P       production (default), testnet, or development, for rehearsals;\n"
      "                    single: production with one sequencer; fast: with a block every 250 ms.\n"
      "                    Add profile=single or profile=fast to the others\n"
      "  --name NAME       of the chain\n"
