@@ -75,8 +75,10 @@ static uint64_t sum_command(const struct simv_options *o)
     struct stat about;
     (void)getrlimit(RLIMIT_NOFILE, &files);
     uint64_t sum = simk_mix(simk_mix(o->cores, o->stall_ns), simk_mix(geteuid(), files.rlim_max));
-    /* A scenario depends on its folder only through its commands. */
-    add_text(&sum, o->folder == NULL && getcwd(folder, sizeof folder) != NULL ? folder : "");
+    if (o->folder != NULL)
+        add_text(&sum, o->folder);
+    else if (getcwd(folder, sizeof folder) != NULL)
+        add_text(&sum, folder);
     sum = simk_mix(sum, td_checksum(o->input));
     add_text(&sum, o->copy != NULL ? o->copy : "");
     for (char *const *word = o->argv; *word != NULL; word++) {

@@ -186,7 +186,7 @@ static bool check_with(struct scenario_run *r, struct scenario_check *c, uint32_
     if (b.is_incomplete)
         scenario_result(c, "balances", false,
                         "no node has every block, trace and state; n%" PRIu32 ": %s", node,
-                        b.node.why);
+                        b.node.why[0] != '\0' ? b.node.why : "an answer is empty");
     else if (wrong != NULL)
         scenario_result(c, "balances", false,
                         "that of %s on n%" PRIu32 " does not follow from its traces", address,

@@ -291,8 +291,9 @@ void scenario_check(struct scenario_run *r)
     uint64_t lost = c.lost + lost_above(r, r->highest < least ? least : r->highest);
     const uint64_t fork = r->contradiction != 0 ? r->contradiction : c.other_block;
     if (fork != 0 || c.missing != 0)
-        scenario_result(&r->checks[0], "one chain", false, "%s at %" PRIu64,
-                        fork != 0 ? "differs" : "is missing", fork != 0 ? fork : c.missing);
+        scenario_result(&r->checks[0], "one chain", false, "%s %" PRIu64,
+                        fork != 0 ? "differs at" : "a node lacks block",
+                        fork != 0 ? fork : c.missing);
     else
         scenario_result(&r->checks[0], "one chain", c.blocks > 0, "%" PRIu64 " blocks on all nodes",
                         c.blocks);

@@ -46,6 +46,23 @@ void scenario_path(char out[NODE_PATH_BYTES], const struct scenario_run *r, cons
                    written[0] == '/' ? "" : "/", written);
 }
 
+static bool is_relative(const char *written)
+{
+    return written[0] != '\0' && written[0] != '/';
+}
+
+bool scenario_needs_folder(const struct scenario *s)
+{
+    bool needs = s->command_count > 0;
+    for (size_t i = 0; i < SCENARIO_OPTIONS; i++)
+        needs |= scenario_option_keys[i].is_path && is_relative(s->options[i].text);
+    for (size_t i = 0; i < SCENARIO_NODES_MAX; i++)
+        needs |= is_relative(s->settings[i].program);
+    for (size_t i = 0; i < s->fault_count; i++)
+        needs |= is_relative(s->faults[i].program);
+    return needs;
+}
+
 /* ---- choosing */
 
 static const char *number_text(char out[NUMBER_BYTES], uint64_t number)

@@ -183,6 +183,8 @@ void scenario_wait_step(struct scenario_run *r);
 /* ---- scenario_network.c.  Those that return int return an exit code. */
 /* Writes the path that the file means by `written`. */
 void scenario_path(char out[NODE_PATH_BYTES], const struct scenario_run *r, const char *written);
+/* Returns whether the scenario runs a command in its file's folder, or names a file from there. */
+bool scenario_needs_folder(const struct scenario *s);
 /* Fills r->net, and refuses steps that this network cannot have.  It makes nothing.  The caller
  * calls scenario_network_free whatever the result. */
 int scenario_network_choose(struct scenario_run *r, bool is_virtual);

@@ -91,7 +91,8 @@ int scenario_simulate(struct scenario_run *r, struct td_bytes text)
         .flags = r->virtual,
         .seed = r->seed,
         .argv = argv,
-        .folder = r->folder,
+        /* The folder's name is an input of the run, so a copy elsewhere replays only without it. */
+        .folder = scenario_needs_folder(&r->s) ? r->folder : "/",
         .input = text,
         .before = (const char *[]){"testnet", "run", r->cli.words[0], "--virtual", NULL},
         .behind = (const char *[]){argv[10], r->l1_node, NULL},

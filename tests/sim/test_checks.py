@@ -149,8 +149,21 @@ class Guide(unittest.TestCase):
         return run("bash", "-ec", script, cwd=self.dir, **options,
                    env={"PATH": f"{TANDEM.parent}:{os.environ['PATH']}", "TMPDIR": self.dir})
 
-    def test_a_withdrawal_replays(self):
-        self.assertEqual(*(digest(self.type("Write a scenario", 1)) for _ in range(2)))
+    def test_a_withdrawal_replays_in_another_folder(self):
+        first = digest(self.type("Write a scenario", 1))
+        (self.dir / "copy").mkdir()
+        self.dir = (self.dir / "withdraw.toml").rename(self.dir / "copy/withdraw.toml").parent
+        self.assertEqual(digest(self.type("Write a scenario", 1)), first)
+
+    def test_the_fingerprint_has_a_folder_that_commands_run_in(self):
+        fingerprints = set()
+        for folder in self.dir / "one", self.dir / "another":
+            folder.mkdir()
+            (folder / "name").touch()
+            (folder / "s.toml").write_text(PAIR + table("command", name="look", run="test -e name", at="1s"))
+            said = run(TANDEM, "testnet", "run", "s.toml", "--virtual", cwd=folder).stdout
+            fingerprints.add(re.search(r"fingerprint (\S+)", said)[1])
+        self.assertEqual(len(fingerprints), 2)
 
     def test_a_failure_opens_in_gdb_and_shrinks(self):
         command = re.search(r"^  (tandem .*)", self.type("Read a failure", 1, code=1).stdout, re.M)[1]
