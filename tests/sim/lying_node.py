@@ -28,6 +28,8 @@ def falsify(call, result):
                                ("receipt", "eth_getTransactionReceipt", "blockHash")):
         if lie in LIES and method == lying:
             result[member] = OTHER
+    if "state" in LIES and method == "eth_getBlockByNumber":
+        result["tandem"]["stateCommitment"] = OTHER
     if "tag" in LIES and method == "eth_getBlockByNumber" and params[0] == "safe":
         result["number"] = hex(10**6)
     return result

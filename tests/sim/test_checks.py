@@ -161,7 +161,7 @@ class Guide(unittest.TestCase):
             folder.mkdir()
             (folder / "name").touch()
             (folder / "s.toml").write_text(PAIR + table("command", name="look", run="test -e name", at="1s"))
-            said = run(TANDEM, "testnet", "run", "s.toml", "--virtual", cwd=folder).stdout
+            said = run(TANDEM, "testnet", "run", "s.toml", "--virtual", "--seed", 1, cwd=folder).stdout
             fingerprints.add(re.search(r"fingerprint (\S+)", said)[1])
         self.assertEqual(len(fingerprints), 2)
 
