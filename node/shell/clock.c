@@ -207,7 +207,10 @@ int64_t shell_leaders_skew(const struct shell_leaders *l)
     int64_t sorted[SHELL_CLOCK_SAMPLES];
     memcpy(sorted, l->samples, sizeof sorted);
     qsort(sorted, SHELL_CLOCK_SAMPLES, sizeof sorted[0], ascending);
-    return sorted[SHELL_CLOCK_SAMPLES / 2u];
+    /* Not the median: with one of four validators down, a single wrong leader has half of the
+     * samples. */
+    const size_t outliers = SHELL_CLOCK_SAMPLES / 4u;
+    return max_of(sorted[outliers], min_of(0, sorted[SHELL_CLOCK_SAMPLES - 1u - outliers]));
 }
 
 /* Of final blocks only, whose timestamps a quorum has checked. */

@@ -52,7 +52,7 @@ struct shell_leaders {
  * way of at most `delta`. */
 void shell_leaders_see(struct shell_leaders *l, uint64_t ts, bool is_own, int64_t wall,
                        int64_t delta);
-/* Returns the median of their clocks less this one. */
+/* Returns their clocks less this one, as far as three quarters of the samples agree on it. */
 int64_t shell_leaders_skew(const struct shell_leaders *l);
 
 /* ---- in the shell */

@@ -276,16 +276,18 @@ Test(shell_clock, only_the_leader_whose_clock_is_wrong_finds_it_so)
 {
     enum { LEADERS = 4, WRONG = 1, WAY_MS = 20, DELTA_MS = 100, REPORTED_MS = 500 };
     static const struct {
-        int64_t interval, error;
-    } CASES[] = {{1000, 0}, {1000, 5000}, {1000, -5000}, {1000, 700}, {200, 5000}, {200, -5000}};
+        int64_t interval, error, live; /* the other leaders get no turns */
+    } CASES[] = {{1000, 0, 4},   {1000, 5000, 4}, {1000, -5000, 4}, {1000, 700, 4},
+                 {200, 5000, 4}, {200, -5000, 4}, {1000, 5000, 3},  {1000, -5000, 3},
+                 {250, 5000, 3}, {250, -5000, 3}};
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
         struct shell_leaders seen[LEADERS] = {{.last_ts = 0}};
         int64_t ts = 0;
         for (int64_t block = 0; block < 60; block++) {
-            const int64_t now = NOON + block * CASES[i].interval, leader = block % LEADERS;
+            const int64_t now = NOON + block * CASES[i].interval, leader = block % CASES[i].live;
             const int64_t shown = now + (leader == WRONG ? CASES[i].error : 0);
             ts = shown > ts ? shown : ts + 1;
-            for (int64_t node = 0; node < LEADERS; node++) {
+            for (int64_t node = 0; node < CASES[i].live; node++) {
                 shell_leaders_see(&seen[node], (uint64_t)ts, node == leader,
                                   now + WAY_MS + (node == WRONG ? CASES[i].error : 0), DELTA_MS);
                 const int64_t skew = shell_leaders_skew(&seen[node]);
