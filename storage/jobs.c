@@ -466,11 +466,12 @@ enum td_error store_jobs_drop(struct store_jobs *jobs, uint64_t id, struct store
     uint64_t removed = store_call_number(&call, "DELETE FROM jobs WHERE id = $1 RETURNING id", job);
     if (removed == 0)
         store_call_fail(&call, TD_E_NOTFOUND, "there is no job %" PRIu64, id);
-    while (removed != 0) /* level by level, what only removed jobs needed */
+    /* Level by level, what only removed jobs needed.  A job's need of itself only hides it. */
+    while (removed != 0)
         removed = store_call_number(&call,
-                                    "DELETE FROM jobs WHERE id IN (SELECT child FROM needs EXCEPT"
-                                    " SELECT child FROM needs JOIN jobs p ON p.id = job)"
-                                    " RETURNING id",
+                                    "DELETE FROM jobs WHERE id IN (SELECT child FROM needs"
+                                    " WHERE child < job EXCEPT SELECT child FROM needs"
+                                    " JOIN jobs p ON p.id = job WHERE child < job) RETURNING id",
                                     NULL);
     store_call_run(&call, "DELETE FROM needs WHERE NOT EXISTS (SELECT 1 FROM jobs WHERE id = job)",
                    NULL);

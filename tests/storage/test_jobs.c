@@ -610,6 +610,25 @@ Test(storage_jobs, a_dropped_job_takes_along_what_only_it_needs)
     store_jobs_close(jobs);
 }
 
+Test(storage_jobs, a_drop_takes_along_jobs_with_a_capability)
+{
+    const uint32_t kind = 7u | 1u << STORE_JOB_CAPABILITY_SHIFT;
+    struct store_jobs *jobs = open_jobs();
+    struct store_job left[4];
+    uint64_t ids[4];
+    size_t count;
+    for (uint8_t i = 0; i < 4; i++) { /* the first stands alone, and the others form a chain */
+        const uint64_t *need = i > 1 ? &ids[i - 1] : NULL;
+        cr_assert_eq(store_jobs_add_after(jobs, &(struct td_hash){{i}}, kind, td_bytes_of(&i, 1),
+                                          need, need != NULL, 0, &ids[i], &e),
+                     TD_OK, "%s", e.text);
+    }
+    cr_assert_eq(store_jobs_drop(jobs, ids[3], &e), TD_OK, "%s", e.text);
+    cr_assert_eq(store_jobs_list(jobs, 0, left, 4, &count, &e), TD_OK);
+    cr_assert(count == 1 && left[0].id == ids[0], "%zu jobs are left", count);
+    store_jobs_close(jobs);
+}
+
 /* Adds, proves, rejects and drops the same few jobs as the others; false: an error that no order of
  * whole calls explains. */
 static bool meddle(struct store_jobs *jobs, uint8_t round)

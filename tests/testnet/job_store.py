@@ -227,7 +227,7 @@ class Backlog(Case):
         self.stop()
         sql("TRUNCATE jobs, needs CASCADE")
         self.memory.unlink()
-        refuse_jobs(f"NEW.kind = {FOR_L1}")
+        refuse_jobs(f"NEW.kind & 255 = {FOR_L1}")
         self.l1_has_proven(1)
         self.settle = self.start("settle", "--prover.batch_blocks=1")
         wait_for("some of its jobs are there", lambda: sql("SELECT id FROM jobs"))
@@ -238,7 +238,8 @@ class Backlog(Case):
         wait_for("all are there", last_jobs)
         self.rounds(3)
         self.assertEqual(self.batches(), [1, 1])
-        self.assertEqual(sql(f"SELECT count(*) FROM jobs WHERE kind <> {FOR_L1} AND id NOT IN (SELECT child FROM needs)"), "0")
+        self.assertEqual(sql(f"SELECT count(*) FROM jobs WHERE kind & 255 <> {FOR_L1}"
+                             " AND id NOT IN (SELECT child FROM needs WHERE child < job)"), "0")
 
     def test_the_next_proof_is_begun_early_and_takes_over(self):
         first, second = self.begin(1, 2)
