@@ -311,7 +311,7 @@ class Governing(OnL1):
         self.type("tandem l1 verify")
         self.works(self.type("tandem start"))
 
-    @follows("not registered: tandem validator join", "Name that account's key: --sender FILE",
+    @follows("not registered: tandem validator join", "Name that account: --sender FILE",
              'It needs node.role = "validator"', "Validators join it with",
              "`tandem validator info` says what it waits for",
              "so it needs `tandem validator join` after", "Name a total of at least", "For ether, write --stake")
