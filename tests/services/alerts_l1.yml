@@ -42,6 +42,7 @@ tests:
             exp_annotations:
               summary: "n0: 4 hours of work are unproven, over half the bound"
               description: Look at `tandem prover list`, and add workers.
+              runbook: docs/operate/capacity.md#watch-it
     promql_expr_test:
       - expr: count(ALERTS{alertname="TandemBacklogBlocked", alertstate="firing"})
         eval_time: 50m
