@@ -148,12 +148,12 @@ class JobStore(Case):
 
 
 class Backlog(Case):
-    """Its waits include planning up to 15,000 transfers, which takes minutes on a busy machine."""
+    """Its waits include planning up to 34,000 transfers, which takes minutes on a busy machine."""
     OPTIONS = ["--block-interval", 100]
 
     @classmethod
     def prepare(cls):
-        cls.net.testnet("load", "--tps", 330, "--accounts", 300, "--seconds", 45)  # over 1.5 times RANGE_UNITS_MIN
+        cls.net.testnet("load", "--tps", 760, "--accounts", 300, "--seconds", 45)  # over 1.5 times RANGE_UNITS_MIN
         cls.net.await_commit(cls.net.height())
 
     def l1_has_proven(self, count):
