@@ -171,8 +171,8 @@ void shell_clock_check(struct node_shell *s)
 
 /* ---- other leaders */
 
-void shell_leaders_see(struct shell_leaders *l, uint64_t ts, bool is_own, int64_t wall,
-                       int64_t delta)
+void shell_leaders_see(struct shell_leaders *l, uint64_t ts, uint32_t leader, bool is_own,
+                       int64_t wall, int64_t delta)
 {
     /* After a leader whose clock is ahead, the next ones can only add a millisecond.  That shows
      * that their clocks are no later, and not that they agree with it. */
@@ -193,7 +193,7 @@ void shell_leaders_see(struct shell_leaders *l, uint64_t ts, bool is_own, int64_
     } else if (is_forced || skew < 0) {
         skew = min_of(0, skew + delta);
     }
-    l->samples[l->sample_count++ % SHELL_CLOCK_SAMPLES] = skew;
+    l->samples[l->sample_count++ % SHELL_CLOCK_SAMPLES] = (struct shell_clock_sample){leader, skew};
 }
 
 static int ascending(const void *a, const void *b)
@@ -202,15 +202,31 @@ static int ascending(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
+static int64_t nearest_zero(int64_t low, int64_t high)
+{
+    return max_of(low, min_of(0, high));
+}
+
+/* Each leader counts once, since one of them may have most of the turns for a while. */
 int64_t shell_leaders_skew(const struct shell_leaders *l)
 {
-    int64_t sorted[SHELL_CLOCK_SAMPLES];
-    memcpy(sorted, l->samples, sizeof sorted);
-    qsort(sorted, SHELL_CLOCK_SAMPLES, sizeof sorted[0], ascending);
-    /* Not the median: with one of four validators down, a single wrong leader has half of the
-     * samples. */
-    const size_t outliers = SHELL_CLOCK_SAMPLES / 4u;
-    return max_of(sorted[outliers], min_of(0, sorted[SHELL_CLOCK_SAMPLES - 1u - outliers]));
+    int64_t skews[SHELL_CLOCK_SAMPLES];
+    size_t count = 0;
+    for (size_t i = 0; i < SHELL_CLOCK_SAMPLES; i++) {
+        int64_t low = INT64_MAX, high = INT64_MIN;
+        size_t last = i;
+        for (size_t k = 0; k < SHELL_CLOCK_SAMPLES; k++) {
+            if (l->samples[k].leader != l->samples[i].leader)
+                continue;
+            low = min_of(low, l->samples[k].skew);
+            high = max_of(high, l->samples[k].skew);
+            last = k;
+        }
+        if (last == i)
+            skews[count++] = nearest_zero(low, high);
+    }
+    qsort(skews, count, sizeof skews[0], ascending);
+    return nearest_zero(skews[(count - 1u) / 2u], skews[count / 2u]);
 }
 
 /* Of final blocks only, whose timestamps a quorum has checked. */
@@ -219,7 +235,7 @@ void shell_clock_sample(struct node_shell *s, const struct bft_header *h, int64_
     struct shell_clock *c = &s->clock;
     c->live_ts_ms = h->ts_ms;
     c->live_ns = met_ns;
-    shell_leaders_see(&c->leaders, h->ts_ms, h->proposer == s->view.signer,
+    shell_leaders_see(&c->leaders, h->ts_ms, h->proposer, h->proposer == s->view.signer,
                       wall_of(s) - (shell_mono(s) - met_ns) / MS_NS, s->config.delta_ns / MS_NS);
 }
 

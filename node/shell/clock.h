@@ -20,7 +20,7 @@
 /* Half of what L1 allows, and more than its latest block is usually old. */
 #define SHELL_CLOCK_TOLERANCE_MS INT64_C(30000)
 #define SHELL_CLOCK_PATIENCE_MS INT64_C(300000)
-#define SHELL_CLOCK_SAMPLES 9u
+#define SHELL_CLOCK_SAMPLES 16u
 
 /* ---- the rule: pure.  All times are in ms; an offset is Unix time less monotonic time. */
 
@@ -41,7 +41,10 @@ void shell_expected_tick(struct shell_expected *e, bool has_l1, int64_t wall, in
 
 /* What the final blocks' timestamps show of the other leaders' clocks.  Zero it first. */
 struct shell_leaders {
-    int64_t samples[SHELL_CLOCK_SAMPLES]; /* of their clocks against this one, a ring */
+    struct shell_clock_sample {
+        uint32_t leader;
+        int64_t skew;               /* its clock less this one */
+    } samples[SHELL_CLOCK_SAMPLES]; /* a ring */
     uint64_t sample_count;
     uint64_t last_ts;
     bool follows_own;         /* the last timestamp that a leader could choose was this node's */
@@ -50,9 +53,9 @@ struct shell_leaders {
 
 /* Takes the next final block, whose proposal arrived when this node's clock showed `wall`, after a
  * way of at most `delta`. */
-void shell_leaders_see(struct shell_leaders *l, uint64_t ts, bool is_own, int64_t wall,
-                       int64_t delta);
-/* Returns their clocks less this one, as far as three quarters of the samples agree on it. */
+void shell_leaders_see(struct shell_leaders *l, uint64_t ts, uint32_t leader, bool is_own,
+                       int64_t wall, int64_t delta);
+/* Returns their clocks less this one, as far as a majority of the recent leaders agree on it. */
 int64_t shell_leaders_skew(const struct shell_leaders *l);
 
 /* ---- in the shell */

@@ -274,28 +274,36 @@ Test(shell_clock, without_l1_a_jump_is_followed_only_if_it_lasts)
 
 Test(shell_clock, only_the_leader_whose_clock_is_wrong_finds_it_so)
 {
-    enum { LEADERS = 4, WRONG = 1, WAY_MS = 20, DELTA_MS = 100, REPORTED_MS = 500 };
+    enum { LEADERS = 4, WAY_MS = 20, DELTA_MS = 100, REPORTED_MS = 500 };
     static const struct {
-        int64_t interval, error, live; /* the other leaders get no turns */
-    } CASES[] = {{1000, 0, 4},   {1000, 5000, 4}, {1000, -5000, 4}, {1000, 700, 4},
-                 {200, 5000, 4}, {200, -5000, 4}, {1000, 5000, 3},  {1000, -5000, 3},
-                 {250, 5000, 3}, {250, -5000, 3}};
+        int64_t interval, error;
+        uint32_t live, wrong; /* how many get turns, and how many of those have the error */
+    } CASES[] = {{1000, 0, 4, 0},   {1000, 5000, 4, 1}, {1000, -5000, 4, 1}, {1000, 700, 4, 1},
+                 {200, 5000, 4, 1}, {200, -5000, 4, 1}, {1000, 5000, 3, 1},  {1000, -5000, 3, 1},
+                 {200, 5000, 3, 1}, {200, -5000, 3, 1}, {1000, -5000, 4, 2}};
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
         struct shell_leaders seen[LEADERS] = {{.last_ts = 0}};
         int64_t ts = 0;
-        for (int64_t block = 0; block < 60; block++) {
-            const int64_t now = NOON + block * CASES[i].interval, leader = block % CASES[i].live;
-            const int64_t shown = now + (leader == WRONG ? CASES[i].error : 0);
+        uint64_t draw = 1;
+        for (int64_t block = 0; block < 500; block++) {
+            /* The turns are shuffled, so a leader may have several in a row. */
+            draw = draw * UINT64_C(6364136223846793005) + 1u;
+            const uint32_t leader = (uint32_t)(draw >> 33) % CASES[i].live;
+            const int64_t now = NOON + block * CASES[i].interval;
+            const int64_t shown = now + (leader < CASES[i].wrong ? CASES[i].error : 0);
             ts = shown > ts ? shown : ts + 1;
-            for (int64_t node = 0; node < CASES[i].live; node++) {
-                shell_leaders_see(&seen[node], (uint64_t)ts, node == leader,
-                                  now + WAY_MS + (node == WRONG ? CASES[i].error : 0), DELTA_MS);
+            for (uint32_t node = 0; node < CASES[i].live; node++) {
+                const int64_t error = node < CASES[i].wrong ? CASES[i].error : 0;
+                shell_leaders_see(&seen[node], (uint64_t)ts, leader, node == leader,
+                                  now + WAY_MS + error, DELTA_MS);
                 const int64_t skew = shell_leaders_skew(&seen[node]);
-                if (block >= 30)
-                    cr_assert(node != WRONG || CASES[i].error == 0 ? imaxabs(skew) < REPORTED_MS
-                              : CASES[i].error > 0                 ? skew <= -REPORTED_MS
-                                                                   : skew >= REPORTED_MS,
-                              "case %zu, node %" PRId64 ": %" PRId64 " ms", i, node, skew);
+                /* Of two against two, neither side can know that it is the sound one. */
+                if (block >= 100 && (error != 0 || CASES[i].wrong < 2u))
+                    cr_assert(error == 0  ? imaxabs(skew) < REPORTED_MS
+                              : error > 0 ? skew <= -REPORTED_MS
+                                          : skew >= REPORTED_MS,
+                              "case %zu, block %" PRId64 ", node %" PRIu32 ": %" PRId64 " ms", i,
+                              block, node, skew);
             }
         }
     }
