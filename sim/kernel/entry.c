@@ -86,15 +86,15 @@ __attribute__((constructor)) static void enter(int argc, char **argv, char **env
         void (*restorer)(void);
         uint64_t mask;
     } trap = {on_trap, SA_SIGINFO | HAS_RESTORER, __restore_rt, UINT64_MAX};
-    const union simk_argument mapped = {SYS(mmap, 0, sizeof *simk, PROT_READ | PROT_WRITE,
-                                            MAP_SHARED | MAP_NORESERVE, SIMK_STATE_FD, 0)};
-    if (mapped.n < 0) {
+    const long mapped = SYS(mmap, 0, sizeof *simk, PROT_READ | PROT_WRITE,
+                            MAP_SHARED | MAP_NORESERVE, SIMK_STATE_FD, 0);
+    if (mapped < 0) {
         static const char TEXT[] = "libtandem-sim.so works only under `tandem sim run`, and needs "
                                    "1 GiB of address space\n";
         SYS(write, 2, TEXT, sizeof TEXT - 1u);
         SYS(exit_group, 127);
     }
-    simk = mapped.p;
+    simk = (void *)mapped;
     simk_self = simk->turn;
     simk_program_begins(argc, argv);
     read_auxiliary_vector(environment);

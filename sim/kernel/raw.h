@@ -6,6 +6,10 @@
 #include <sys/syscall.h>
 
 /* Makes the call, and returns its result or a negated errno. */
+#ifdef __clang_analyzer__
+/* The analyzer assumes that assembly fills no buffer, but allows it to an unknown function. */
+long simk_raw(long number, long a, long b, long c, long d, long e, long f);
+#else
 static inline long simk_raw(long number, long a, long b, long c, long d, long e, long f)
 {
     register long r10 __asm__("r10") = d;
@@ -17,6 +21,7 @@ static inline long simk_raw(long number, long a, long b, long c, long d, long e,
                      : "rcx", "r11", "memory");
     return number;
 }
+#endif
 
 #define SIMK_RAW6(number, a, b, c, d, e, f, ...)                                                   \
     simk_raw(number, (long)(a), (long)(b), (long)(c), (long)(d), (long)(e), (long)(f))

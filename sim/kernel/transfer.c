@@ -121,7 +121,7 @@ static long transfer(struct simk_call *c, const struct buffers *b, uint32_t even
 
 static void sum_buffers(struct simk_call *c, const struct buffers *b, long result)
 {
-    for (size_t i = 0, left = result > 0 ? (size_t)result : 0; left > 0; i++) {
+    for (size_t i = 0, left = result > 0 ? (size_t)result : 0; left > 0 && i < b->count; i++) {
         const size_t len = b->list[i].iov_len < left ? b->list[i].iov_len : left;
         simk_sum(c, b->list[i].iov_base, len);
         left -= len;

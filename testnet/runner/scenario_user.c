@@ -169,7 +169,7 @@ static int run_command(const struct user *u, uint32_t node, const char *line)
 {
     char l1[TESTNET_URL_BYTES], program[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
     struct testnet_words w = {.count = 0};
-    struct testnet_process command;
+    struct testnet_process command = {.pid = 0};
     int status = -1;
     testnet_l1_url(l1, &u->r->net);
     testnet_words_add(&w, "tandem");

@@ -156,11 +156,13 @@ static bool run(struct shrinker *s, struct hunt_outcome *outcome, uint64_t seed)
 {
     char log[NODE_PATH_BYTES];
     s->runs++;
-    if (td_folder_make(s->scratch, NULL) != 0 || !write_draft(s, &s->candidate, s->file) ||
-        !hunt_try(outcome, s->file, seed, hunt_path(log, s->scratch, "log"), NULL))
+    const bool has_run = td_folder_make(s->scratch, NULL) == 0 &&
+                         write_draft(s, &s->candidate, s->file) &&
+                         hunt_try(outcome, s->file, seed, hunt_path(log, s->scratch, "log"), NULL);
+    if (!has_run)
         s->cause = errno;
     (void)td_folder_remove(s->scratch);
-    return s->cause == 0;
+    return has_run;
 }
 
 static uint32_t count_kind(const struct shrinker *s, const char *header)
