@@ -25,8 +25,10 @@ int main(int argc, char **argv)
     timespec_get(&t, TIME_UTC);
     uint64_t now_ms = (uint64_t)t.tv_sec * 1000u + (uint64_t)t.tv_nsec / 1000000u;
     enum td_error err = store_jobs_open(&jobs, argv[1], false, &error);
-    if (err == TD_OK)
+    if (err == TD_OK) {
+        store_jobs_offer(jobs, UINT32_MAX << STORE_JOB_CAPABILITY_SHIFT);
         err = store_jobs_lease(jobs, argv[2], now_ms, LEASE_MS, FAILURES_MAX, &job, &error);
+    }
     if (err == TD_OK) {
         err = store_jobs_finish(jobs, job.id, job.attempt, td_bytes_of(bytes, len), now_ms, &error);
         if (err == TD_OK)
