@@ -79,10 +79,17 @@ static bool moves(struct context *c, struct store_chain_reader *r, struct waitin
     return now - w->since_ns < STILL_NS;
 }
 
+/* Waits for the end of a batch that is not below block `lowest`. */
 static enum td_error begin(struct context *c, struct store_chain_reader *r, const char *path,
-                           struct node_snapshot_making **m)
+                           uint64_t lowest, struct node_snapshot_making **m)
 {
     struct waiting w = {.since_ns = td_clock_mono_ns(&c->clock)};
+    *m = NULL;
+    while (w.height < lowest) {
+        if (!moves(c, r, &w, "the node to catch up"))
+            return TD_E_NOTFOUND;
+        wait_a_little();
+    }
     for (;;) {
         enum td_error err = store_chain_read_begin(r);
         if (err != TD_OK)
@@ -124,14 +131,18 @@ static int make(struct context *c, FILE *out)
         store_chain_reader_close(r);
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_IO, "%s: %s", c->file, strerror(cause));
     }
-    /* A node that was catching up may never get a batch's certificate, but gets the next one's. */
+    /* A node that was catching up may never get the certificates of the blocks that it has synced,
+     * but gets those of later ones. */
+    uint64_t final = 0, executed;
     for (uint32_t tries = 0; tries == 0 || (tries < BATCH_TRIES && err == TD_E_RANGE && m != NULL);
          tries++) {
         node_snapshot_making_free(m);
         (void)unlink(draft.path);
-        err = begin(c, r, draft.path, &m);
+        err = begin(c, r, draft.path, final, &m);
         if (err == TD_OK)
             err = finish(c, r, m);
+        if (err == TD_E_RANGE && store_chain_heights(r, &final, &executed) != TD_OK)
+            err = TD_E_IO;
     }
     const bool has_begun = m != NULL;
     uint64_t height = m == NULL ? 0 : node_snapshot_making_height(m);
