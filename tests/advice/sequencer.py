@@ -32,8 +32,10 @@ class Sequencer(OnL1):
         self.type("tandem l1 resubmit")
         settle.stop(signal.SIGKILL)
 
-        blobs = blobs_on(self.net.l1)
-        full, empty = (self.enterContext(Beacon(kept)).url for kept in (blobs, []))
+        def catch_up(_):  # L1 may still include what the killed process has sent
+            beacon.blobs = blobs_on(self.net.l1)
+        beacon = self.enterContext(Beacon([], quirk=catch_up))
+        full, empty = beacon.url, self.enterContext(Beacon([])).url
         for finding, wrong in (("no answer from", f"http://{ports.free_address()}"), ("no blob of block", empty)):
             self.assertIn("gave a blob", self.mend(finding, f"--l1.beacon={wrong}", "l1.beacon", full))
         self.mend("no password file opens", "--signer.password_file= --l1.password_file=", "l1.password_file",
