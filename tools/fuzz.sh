@@ -7,7 +7,7 @@ build=$1
 runs=$2
 shift 2
 findings=$build/fuzz-findings
-input_cpu_s=20
+input_s=20
 
 targets=()
 for name in "${@:-fuzz_*}"; do
@@ -31,16 +31,11 @@ unreached() {
         grep -vxFf <(awk -v name="$(basename "$1")" '$1 == name' tests/fuzz/set_up.txt | tr ' ' '\n') | xargs
 }
 
-# Fails if one of the inputs that were slow for target $1 exceeds the limit on CPU time. Deletes those that do not.
-retry_slow() {
-    for input in "$findings/$(basename "$1")"-slow-unit-*; do
-        [ -e "$input" ] || continue
-        if ! (ulimit -t "$input_cpu_s" && "$1" "$input"); then
-            echo "ERROR: $input takes more than $input_cpu_s s of CPU"
-            return 1
-        fi
-        rm "$input"
-    done
+# libFuzzer's timeout is in wall time, and at the lowest priority a target may wait that long for a core. Succeeds, and
+# deletes the finding, if log $2 of target $1 ends with the timeout of an input that needs less CPU time.
+was_starved() {
+    input=$(sed -n 's/.*Test unit written to \(.*-timeout-[0-9a-f]*\)$/\1/p' "$2")
+    [ -n "$input" ] && (ulimit -t "$input_s" && "$1" "$input") >>"$2" 2>&1 && rm "$input"
 }
 
 run_target() {
@@ -55,14 +50,14 @@ run_target() {
     log=$build/$name.log
     export ASAN_OPTIONS=abort_on_error=1:detect_leaks=1:quarantine_size_mb=16
     export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
-    # libFuzzer's timeout is in wall time, and at the lowest priority a target may wait minutes for a core. So it only
-    # ends hangs, and slow inputs are run again with a limit on their CPU time.
-    command=("$1" -rss_limit_mb=2048 -timeout=600 -report_slow_units="$input_cpu_s" -entropic=0
-        -artifact_prefix="$findings/$name-" "${folders[@]}")
-    "${command[@]}" -runs=0 -print_coverage=1 >"$log" 2>&1 &&
-        "${command[@]}" -runs="$runs" -print_final_stats=1 >>"$log" 2>&1 &&
-        retry_slow "$1" >>"$log" 2>&1
-    status=$?
+    command=("$1" -rss_limit_mb=2048 -timeout="$input_s" -entropic=0 -artifact_prefix="$findings/$name-"
+        "${folders[@]}")
+    for _ in 1 2 3; do
+        "${command[@]}" -runs=0 -print_coverage=1 >"$log" 2>&1 &&
+            "${command[@]}" -runs="$runs" -print_final_stats=1 >>"$log" 2>&1
+        status=$?
+        was_starved "$1" "$log" || break
+    done
     executions=$(sed -n 's/^stat::number_of_executed_units: *//p' "$log")
     missed=$(unreached "$1" "$log")
     if [ "$status" -ne 0 ] || [ -z "$executions" ]; then
@@ -76,8 +71,8 @@ run_target() {
         printf 'ok   %-28s %12s executions in %s s\n' "$name" "$executions" "$SECONDS"
     fi
 }
-export -f run_target retry_slow unreached
-export input_cpu_s build runs findings scratch
+export -f run_target unreached was_starved
+export input_s build runs findings scratch
 
 printf '%s\0' "${targets[@]}" | xargs -0 -n 1 -P "${JOBS:-1}" bash -c "run_target \"\$0\"" | tee "$scratch/results"
 passed=$(grep -c '^ok ' "$scratch/results")
