@@ -83,7 +83,7 @@ void verify_find_history(struct verifying *v)
     v->verifier_block = v->at.head.number;
     search(&h, &v->is.timelock, v->at.head.number, on_first_grant, &ABI_TIMELOCK_ROLE_GRANTED_EVENT,
            NULL);
-    if (v->has_history && !h.search.done) {
+    if (v->err == TD_OK && v->has_history && !h.search.done) {
         l1_rpc_fail(v->at.rpc, L1_CAUSE_PRUNED,
                     "the endpoint has no event of the timelock's start");
         (void)verify_has_past(v, TD_E_BUSY);

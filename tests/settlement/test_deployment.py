@@ -372,6 +372,9 @@ class NewChain(Case):
         with Endpoint(self.url, refuse_logs) as endpoint:
             self.url = endpoint.url
             self.expect(self.verify(), "history: not checked")
+        with Endpoint(self.l1.url, lambda method, _: method == "eth_getCode" and 401) as endpoint:
+            self.url = endpoint.url  # the checks after a failed one must not replace its cause
+            self.assertIn("HTTP status 401", self.tandem("l1", "verify", "--contracts", CONTRACTS, code=69))
 
     def test_a_dishonest_deployer(self):
         """The verifier comes from another constructor, and a validator gets more stake before the start."""
