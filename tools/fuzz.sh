@@ -31,32 +31,43 @@ unreached() {
         grep -vxFf <(awk -v name="$(basename "$1")" '$1 == name' tests/fuzz/set_up.txt | tr ' ' '\n') | xargs
 }
 
-# libFuzzer's timeout is in wall time, and at the lowest priority a target may wait that long for a core. Succeeds, and
-# deletes the finding, if log $2 of target $1 ends with the timeout of an input that needs less CPU time.
+# libFuzzer's timeout is in wall time, and at the lowest priority a target may wait that long for a core. Succeeds if
+# log $2 of target $1 ends with the timeout of an input that, by itself, needs less CPU time.
 was_starved() {
     input=$(sed -n 's/.*Test unit written to \(.*-timeout-[0-9a-f]*\)$/\1/p' "$2")
-    [ -n "$input" ] && (ulimit -t "$input_s" && "$1" "$input") >>"$2" 2>&1 && rm "$input"
+    [ -n "$input" ] && (ulimit -t "$input_s" && "$1" "$input") >>"$2" 2>&1
+}
+
+# Leaves only generated seeds in the folder to which target $1 adds its inputs.
+reset_corpus() {
+    rm -rf "${scratch:?}/$1"
+    mkdir "$scratch/$1"
+    case $1 in
+        fuzz_consensus_guard | fuzz_consensus_message | fuzz_consensus_set)
+            "$build/tests/consensus/golden_vectors" --seeds "$scratch/$1" ;;
+    esac
 }
 
 run_target() {
     name=$(basename "$1")
-    mkdir -p "$scratch/$name"
     folders=("$scratch/$name")
     [ -d "tests/fuzz/corpus/$name" ] && folders+=("tests/fuzz/corpus/$name")
-    case $name in
-        fuzz_consensus_guard | fuzz_consensus_message | fuzz_consensus_set)
-            "$build/tests/consensus/golden_vectors" --seeds "$scratch/$name" ;;
-    esac
     log=$build/$name.log
     export ASAN_OPTIONS=abort_on_error=1:detect_leaks=1:quarantine_size_mb=16
     export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
     command=("$1" -rss_limit_mb=2048 -timeout="$input_s" -entropic=0 -artifact_prefix="$findings/$name-"
-        "${folders[@]}")
-    for _ in 1 2 3; do
+        -seed=$((SRANDOM % 0x7fffffff + 1)) "${folders[@]}")
+    # Every attempt has the same seed, since a target that keeps state may hang only after certain other inputs.
+    for attempt in 1 2 3; do
+        reset_corpus "$name"
         "${command[@]}" -runs=0 -print_coverage=1 >"$log" 2>&1 &&
             "${command[@]}" -runs="$runs" -print_final_stats=1 >>"$log" 2>&1
         status=$?
-        was_starved "$1" "$log" || break
+        if [ "$attempt" -eq 3 ] || ! was_starved "$1" "$log"; then
+            break
+        fi
+        mv "$log" "$findings/$name-attempt-$attempt.log"
+        printf 'note %-28s timed out on an input that passes alone, and runs again; see %s\n' "$name" "$findings"
     done
     executions=$(sed -n 's/^stat::number_of_executed_units: *//p' "$log")
     missed=$(unreached "$1" "$log")
@@ -71,7 +82,7 @@ run_target() {
         printf 'ok   %-28s %12s executions in %s s\n' "$name" "$executions" "$SECONDS"
     fi
 }
-export -f run_target unreached was_starved
+export -f run_target reset_corpus unreached was_starved
 export input_s build runs findings scratch
 
 printf '%s\0' "${targets[@]}" | xargs -0 -n 1 -P "${JOBS:-1}" bash -c "run_target \"\$0\"" | tee "$scratch/results"
