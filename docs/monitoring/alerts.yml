@@ -70,7 +70,10 @@ groups:
           description: Add each node's ops port to Prometheus's targets.
           runbook: docs/operate/watch.md#a-node-does-not-answer
       - alert: TandemQuorumLost
-        expr: tandem_quorum_margin < 0 unless on (instance) sum by (instance) (tandem_peers) == 0
+        # A node that was cut off regains its peers one by one, and gets blocks from the first.
+        expr: >-
+          tandem_quorum_margin < 0
+          unless on (instance) (sum by (instance) (tandem_peers) == 0 or tandem_head_age_seconds <= 5)
         for: 10s
         labels: {severity: critical}
         annotations:

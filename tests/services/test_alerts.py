@@ -37,7 +37,7 @@ FAULTS = {
     "BlocksStopped": {"head_age_seconds": held(1, 60)},
     "NodeBehind": {"head_age_seconds": held(1, 60)},
     "NodeSyncing": {"syncing": ON},
-    "QuorumLost": {"quorum_margin": held(1, -1)},
+    "QuorumLost": {"quorum_margin": held(1, -1), "head_age_seconds": held(1, 60)},
     "QuorumThin": {"quorum_margin": held(1, 0), "quorum_margin_max": held(1, 1)},
     "ExecutionBehind": {"final_height": held(100, 104), "head_height": held(100, 100)},
     "HeightsDiffer": {"head_height": held(10**6, 0)},
@@ -186,6 +186,12 @@ class Monitoring(unittest.TestCase):
                         "input_series": standby + [one for one in self.inputs(alert)
                                                    if not re.search("duty|signer", one["series"])]}
                        for alert in ("SignerAway", "LeaderSlotsMissed")])
+
+    def test_a_node_that_gets_blocks_from_few_peers_reports_no_lost_quorum(self):
+        self.promtool([{"interval": "1m", "promql_expr_test": [firing("QuorumLost", END - 5)],
+                        "input_series": [at("n0", "tandem_quorum_margin", "", held(1, -1)),
+                                         at("n0", "tandem_peers", "", f"1x{LAST}"),
+                                         at("n0", "tandem_head_age_seconds", "", f"1x{LAST}")]}])
 
     def test_a_node_is_down_until_it_answers_and_nothing_scraped_is_no_good_news(self):
         days = 3 * 24 * 12  # in steps of five minutes
