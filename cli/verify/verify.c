@@ -207,14 +207,21 @@ static void check_genesis_file(struct verifying *v)
     if (err == TD_OK)
         err = node_l1_read_listed(&v->at, &v->is.genesis_files, &file, &v->is.chain, &listed);
     /* A copy under another name serves as well. */
-    if (err == TD_OK && !listed && node_l1_genesis_fetch(other, &v->at, &v->is.chain) == TD_OK) {
-        node_genesis_free(other);
-        listed = true;
+    enum td_error found = listed ? TD_OK : TD_E_NOTFOUND;
+    if (err == TD_OK && !listed) {
+        found = node_l1_genesis_fetch(other, &v->at, &v->is.chain);
+        if (found == TD_OK)
+            node_genesis_free(other);
+        else if (found == TD_E_NOMEM || found == TD_E_CANCELLED)
+            err = found;
     }
     v->err = err == TD_E_NOTFOUND ? TD_OK : err;
-    if (!listed)
+    if (found == TD_E_NOTFOUND)
         verify_report(v, NODE_L1_NOTICE,
                       "the genesis file is not on L1, so a rebuild from L1 needs a copy of it");
+    else if (found != TD_OK)
+        verify_report(v, NODE_L1_NOTICE, "not checked whether the file is on L1: %s",
+                      l1_rpc_why(v->at.rpc));
     node_l1_genesis_file_free(&file);
     free(other);
 }

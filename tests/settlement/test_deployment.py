@@ -222,6 +222,14 @@ class Case(unittest.TestCase):
         # Under another name it is not listed, so it is fetched from L1 and compared.
         (self.net / "renamed.json").write_text(json.dumps({**self.genesis, "name": "another"}))
         self.expect(self.verify("--genesis", self.net / "renamed.json"), *self.notices)
+        # An endpoint that does not serve the file is no evidence that L1 lacks it.
+        url = self.url
+        with Endpoint(url, lambda method, params: method == "eth_getLogs" and files[2:].lower() in str(params).lower()
+                      and {"result": []}) as endpoint:
+            self.url = endpoint.url
+            self.verify("--genesis", self.net / "renamed.json")
+        self.url = url
+        self.assertIn("not checked whether the file is on L1: the endpoint lacks the events", self.checks["genesis"])
 
     def found(self, name, *values, ask_l1=True):
         """The genesis file of a chain with one sequencer, in the factory if there is one, and its creator's key."""
