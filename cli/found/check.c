@@ -50,6 +50,25 @@ static void review_deployment(const struct node_genesis *g, struct node_genesis_
                           "p2p.seeds");
 }
 
+void node_checked_review_stakes(struct node_checked *c)
+{
+    const struct node_genesis *g = &c->genesis;
+    char text[TD_ADDR_TEXT_BYTES];
+    /* Below four validators, one has a third whatever the stakes are. */
+    if (c->report.err != TD_OK || g->validator_count < NODE_GENESIS_L1_VALIDATORS_MIN)
+        return;
+    for (uint32_t i = 0; i < g->validator_count; i++) {
+        const struct bft_validator *m = &g->validators[i].member;
+        if (3u * m->stake < g->set.total)
+            continue;
+        td_addr_print(text, &m->addr);
+        node_genesis_note(&c->report, NODE_FINDING_WARNING,
+                          "validators: %s has %" PRIu64 " of the total weight of %" PRIu64
+                          ", a third or more, so the chain stops whenever it does",
+                          text, m->stake, g->set.total);
+    }
+}
+
 struct node_checked *node_checked_read(const char *path, unsigned flags)
 {
     struct node_checked *c = malloc(sizeof *c);

@@ -16,6 +16,10 @@ struct node_checked {
 struct node_checked *node_checked_read(const char *path, unsigned flags);
 void node_checked_free(struct node_checked *c);
 
+/* Add a warning for each validator without which the others are no quorum.  This is for founders
+ * only: a running chain's stakes are no longer those of its genesis. */
+void node_checked_review_stakes(struct node_checked *c);
+
 /* Print all findings under `name`.  NODE_EXIT_OK if none is of level `fatal` or worse; else the
  * exit code for a missing, unreadable or wrong file. */
 int node_checked_print(const struct node_checked *c, FILE *err, const char *name,

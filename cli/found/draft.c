@@ -30,6 +30,7 @@ int node_draft_save(const struct node_draft *d, const struct node_genesis *g)
         code = node_cli_fail(d->cli, d->err, NODE_EXIT_IO, "%s: %s", d->path, strerror(errno));
     } else {
         written = node_checked_read(file.draft.path, FLAGS);
+        node_checked_review_stakes(written);
         code = node_checked_print(written, d->err, d->path, NODE_FINDING_UNSAFE);
     }
     if (code != NODE_EXIT_OK) {
@@ -261,6 +262,7 @@ int node_draft_add_validators(const struct node_draft *d)
 int node_draft_check(const struct node_draft *d)
 {
     struct node_checked *c = node_checked_read(d->path, 0);
+    node_checked_review_stakes(c);
     const int code = node_checked_print(c, d->err, d->path, NODE_FINDING_UNDEPLOYABLE);
     if (c->report.err == TD_OK)
         node_genesis_describe(&c->genesis, d->out, d->cli->json);

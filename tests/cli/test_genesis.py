@@ -177,6 +177,21 @@ class Draft(Case):
         self.assertExit(78, "genesis", "check", "stolen.json", says="not for this owner")
         self.assertExit(78, "l1", "deploy", "--genesis", "stolen.json", says="not for this owner")
 
+    def test_a_validator_whose_absence_stops_the_chain_is_a_warning(self):
+        self.assertExit(0, *NEW, *L1)
+        homes = [self.register(f"v{i}", "--address", f"127.0.0.1:{4000 + i}") for i in range(4)]
+        others = [f"v{i}/registration.json" for i in range(3)]
+        # Each of three validators has a third, and no choice of stakes mends that.
+        added = self.assertExit(0, "genesis", "add-validator", *others, "--stake", "20ether")
+        self.assertNotIn("a third", added.text())
+        draft = self.read("genesis.json")
+        for stake, warnings in (29, 0), (30, 1):
+            self.write("genesis.json", draft)
+            self.assertExit(0, "genesis", "add-validator", "v3/registration.json", "--stake", f"{stake}ether")
+            said = self.assertExit(0, "genesis", "check").stderr
+            self.assertEqual(said.count("a third"), warnings, said)
+        self.assertIn(f"warning: validators: {homes[3]['validator']} has 30 of the total weight of 90", said)
+
     def test_a_registration_is_signed_whole_and_for_one_chain(self):
         self.assertExit(0, *NEW, *L1)
         self.register("v", "--address", "127.0.0.1:4000")
