@@ -12,6 +12,8 @@ int node_ask_init(struct node_ask *a, const struct node_cli *cli, FILE *err)
     uint16_t port;
     *a = (struct node_ask){.listen = node_config_text(&cli->config, NODE_OPT_OPS_LISTEN),
                            .home = cli->home};
+    a->settles = node_config_text(&cli->config, NODE_OPT_L1_KEYSTORE)[0] != '\0' &&
+                 node_config_count(&cli->config, NODE_OPT_L1_ENDPOINTS) > 0;
     if (!node_socket_split(host, sizeof host, &port, a->listen))
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG, "ops.listen is no address");
     node_http_client_init(&a->client, host, port, TIMEOUT_MS);
@@ -28,8 +30,8 @@ const char *node_ask_page(struct node_ask *a, const char *path, size_t *len)
     *len = 0;
     if (node_http_get(&a->client, path) != TD_OK) {
         snprintf(a->why, sizeof a->why,
-                 "no node answers at %.100s: %.100s\nStart it: tandem start --home %.200s",
-                 a->listen, a->client.why, a->home);
+                 "no node answers at %.100s: %.100s\nStart it: tandem start --home %.200s%s",
+                 a->listen, a->client.why, a->home, a->settles ? " --settle" : "");
         return NULL;
     }
     *len = a->client.body_len;

@@ -11,6 +11,7 @@ struct node_ask {
     struct node_http_client client;
     const char *listen; /* of the configuration, which must live on */
     const char *home;
+    bool settles;  /* the home has an L1 account and an endpoint */
     char why[480]; /* after a question without an answer: what, and what to do */
 };
 

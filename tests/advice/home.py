@@ -28,6 +28,17 @@ class Founding(Operator):
         self.set(self.type("tandem doctor", None), "prover.max_lag_units", "19440000000")
         self.assertIn("transactions wait above 19440000000", self.type("tandem doctor", None))
 
+    def test_a_stopped_validator_with_an_l1_account_is_started_with_settlement(self):
+        self.type(f"tandem {' '.join(NEW)} --profile single --l1-chain-id 5 --deployer {ALICE}")
+        self.type(f"tandem init --validator --genesis genesis.json {QUICK} " + " ".join(ports.flags(ports.listening())))
+        self.type("tandem genesis add-validator .tandem/registration.json; tandem init --genesis genesis.json")
+        self.assertNotIn("--settle", self.type("tandem status", 69))  # `start` would refuse it without an endpoint
+        with socket.socket() as l1:
+            l1.bind(("127.0.0.1", 0))
+            endpoint = f"--l1.endpoints http://127.0.0.1:{l1.getsockname()[1]}"
+            self.assertIn("--settle", self.quote(self.type(f"tandem status {endpoint}", 69), "tandem start"))
+            self.assertNotIn("--settle", self.type(f"tandem status {endpoint} --l1.keystore=", 69))
+
     @follows("`tandem genesis new` makes one", "or --no-l1", "Name another file: --genesis FILE", "add --validator",
              "who run tandem init --validator --genesis FILE", "this is a draft: tandem genesis add-validator",
              "`tandem init --validator` writes the right file", "then tandem init --genesis FINAL",
