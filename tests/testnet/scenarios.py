@@ -31,6 +31,15 @@ SHORT = ["kill_all", "split_2_2", "disk_full", "byz_equivocate"]
 EVERY = sorted(path.stem for path in SCENARIOS.glob("*.toml"))
 GROUPS = {"all": EVERY, "l1": [name for name in EVERY if name.startswith("l1_")]}
 CHOSEN = [name for word in NAMES for name in GROUPS.get(word, [word])] or SHORT
+# The files allow for the worst order of leaders, since users run them with any seed.  Seed 1 has an ordinary order,
+# where these tighter bounds must hold too.
+USUAL_BOUNDS = {
+    "byz_bad_qc": {'within = "26s"': 'within = "11s"'},
+    "clock": {'within = "16s"': 'within = "8s"'},
+    "disk_full": {'within = "12s"': 'within = "6s"'},
+    "isolate_leader": {"value = 9500": "value = 8000", 'within = "11s"': 'within = "8s"'},
+    "split_3_1": {'within = "12s"': 'within = "7s"'},
+}
 
 
 def tandem(*words, timeout=300):
@@ -41,6 +50,15 @@ def with_old_nodes(name, folder) -> pathlib.Path:
     text, copy = (SCENARIOS / f"{name}.toml").read_text(), folder / f"{name}.toml"
     nodes = ",".join(fault["nodes"] for fault in tomllib.loads(text)["fault"] if fault["kind"] == "upgrade")
     copy.write_text(f"{text}\n[[node]]\nnodes = '{nodes}'\nprogram = '{pathlib.Path(OLD).resolve()}'\n")
+    return copy
+
+
+def with_usual_bounds(name, folder) -> pathlib.Path:
+    text, copy = (SCENARIOS / f"{name}.toml").read_text(), folder / f"{name}.toml"
+    for worst, usual in USUAL_BOUNDS[name].items():
+        assert worst in text, f"{name} has no {worst}"
+        text = text.replace(worst, usual)
+    copy.write_text(text)
     return copy
 
 
@@ -78,6 +96,8 @@ def add(name):
         file = with_old_nodes(name, self.enterContext(scratch())) if OLD else SCENARIOS / f"{name}.toml"
         for seed in range(1, SEEDS + 1):
             self.assertEqual(*(digest(self.play(file, "--virtual", "--seed", seed)) for _ in range(2)), f"seed {seed}")
+        if SEEDS and name in USUAL_BOUNDS:
+            self.play(with_usual_bounds(name, self.enterContext(scratch())), "--virtual", "--seed", 1)
         if not SEEDS:
             self.play(file, "--seed", 7)
     setattr(Scenarios, f"test_{name}", case)
