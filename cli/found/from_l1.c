@@ -67,7 +67,7 @@ static int read_flags(struct context *c)
     return NODE_EXIT_OK;
 }
 
-static int unreachable(const struct context *c)
+static int endpoint_failed(const struct context *c)
 {
     return FAIL(c, NODE_EXIT_UNAVAILABLE, "L1 does not answer: %s", l1_rpc_why(c->at.rpc));
 }
@@ -86,7 +86,7 @@ static int fetch_genesis(struct context *c)
         return FAIL(c, NODE_EXIT_NO_INPUT,
                     "L1 has no genesis file for %s\nCheck the address, or add --genesis FILE.",
                     c->flags->contract);
-    return err == TD_OK ? NODE_EXIT_OK : unreachable(c);
+    return err == TD_OK ? NODE_EXIT_OK : endpoint_failed(c);
 }
 
 static int store_genesis(const struct context *c)
@@ -113,7 +113,7 @@ static int check_chain(const struct context *c, const struct node_genesis *g)
                     "another folder with --home DIR.",
                     c->flags->contract);
     if (l1_rpc_chain_id(c->at.rpc, &l1_chain_id) != TD_OK)
-        return unreachable(c);
+        return endpoint_failed(c);
     if (l1_chain_id != g->params.l1_chain_id)
         return FAIL(c, NODE_EXIT_CONFIG,
                     "the endpoint is of chain %" PRIu64 ", but the genesis names %" PRIu64 " as L1",
@@ -129,7 +129,7 @@ static int make_home(struct context *c, struct node_init *init)
     if (code == NODE_EXIT_OK)
         code = node_l1_connect(cli, init->err, NULL, &c->at.rpc);
     if (code == NODE_EXIT_OK && l1_rpc_head(c->at.rpc, L1_LATEST, &c->at.head) != TD_OK)
-        code = unreachable(c);
+        code = endpoint_failed(c);
     const bool fetches = init->given == NULL;
     if (code == NODE_EXIT_OK && fetches)
         code = fetch_genesis(c);
@@ -155,7 +155,7 @@ static int count_batches(struct context *c)
     if (err == TD_E_NOTFOUND)
         return FAIL(c, NODE_EXIT_CONFIG, "L1 has no chain at the genesis' contract address");
     if (err != TD_OK)
-        return unreachable(c);
+        return endpoint_failed(c);
     if (c->flags->batches == NULL)
         c->batches = status.proven;
     if (c->batches > status.committed)

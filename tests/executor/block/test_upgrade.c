@@ -137,8 +137,8 @@ Test(version_2_cursor, the_commitment_is_the_hash_of_340_bytes_under_its_own_tag
     c.fee_floor = exec_u256_of(5);
     c.burned = exec_u256_of(6);
     c.history.root.e[8].v = 1;
-    static const uint8_t TAG[12] = "TandemState2";
-    memcpy(bytes, TAG, sizeof TAG);
+    static const uint8_t TAG[] = "TandemState2";
+    memcpy(bytes, TAG, sizeof TAG - 1);
     td_keccak256(&want, bytes, sizeof bytes);
     exec_cursor_commit(&got, &c);
     cr_expect(td_hash_eq(&got, &want));
