@@ -42,12 +42,14 @@ pub unsafe fn evm_unchecked<const N: usize>(op: Op, operands: [U256; N]) -> U256
     let mut words = Words(operands, U256::from(0));
     let first = &mut words as *mut Words<N> as *mut U256;
     #[cfg(target_arch = "riscv32")]
-    core::arch::asm!("ecall", in("a0") first, in("a7") op as u32, options(nostack));
+    unsafe {
+        core::arch::asm!("ecall", in("a0") first, in("a7") op as u32, options(nostack));
+    }
     // Editors and linters check the code for the host.
     if cfg!(not(target_arch = "riscv32")) {
         panic!("no host call {}", op as u32);
     }
-    *first
+    unsafe { *first }
 }
 
 /// The same for opcodes that write no memory. Copies and calls panic.
@@ -91,7 +93,7 @@ pub(crate) const ERROR_SELECTOR: [u8; 4] = [0x08, 0xc3, 0x79, 0xa0];
 /// Prints a line in `tandem program run debug.elf`, and does nothing in the program that is deployed.
 #[inline(always)]
 pub fn print_line(line: core::fmt::Arguments) {
-    extern "C" {
+    unsafe extern "C" {
         fn tandem_print(text: *const u8, len: usize);
     }
     struct Console;

@@ -21,7 +21,7 @@ pub use word::{Address, Word};
 #[macro_export]
 macro_rules! entry {
     ($dispatch:expr) => {
-        #[no_mangle]
+        #[unsafe(no_mangle)]
         pub extern "C" fn tandem_main(constructor: bool) {
             $dispatch(constructor)
         }
@@ -175,7 +175,7 @@ pub fn return_data(limit: usize) -> Vec<u8> {
 
 /// Reverts with the data of the last call, cut to the size of the whole heap.
 pub fn forward_revert() -> ! {
-    extern "C" {
+    unsafe extern "C" {
         fn tandem_forward_revert() -> !;
     }
     // SAFETY: it overwrites the heap, but nothing runs after it.

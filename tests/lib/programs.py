@@ -20,7 +20,8 @@ SIGNED = (0x3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c,
           0x085ac1e43e15996e458f3613d0f11d8c387b2eaeb4302aeeb00d291612bb0c00, b"\x72")
 VERIFY, CHECK = "verify(bytes32,bytes32,bytes32,bytes)", "check(address,bytes32,bytes32,bytes32,bytes)"
 ORDERS = 200
-RUST = {"PATH": f"{ROOT}/build-tools/conda/bin:{os.environ['PATH']}"}  # that of tools/compilers.sh
+SYSROOT = ROOT / "build-tools/rust"  # of tools/compilers.sh
+RUST = {"RUSTFLAGS": f"--sysroot={SYSROOT}" if SYSROOT.is_dir() else os.environ.get("RUSTFLAGS", "")}
 
 
 class Project:
@@ -49,9 +50,8 @@ def project(case, tandem, sources, *flags) -> Project:
 
 
 def needs_rust(test):
-    asked = shutil.which("rustc", path=RUST["PATH"]) and run(
-        "rustc", "--print=target-libdir", "--target=riscv32im-unknown-none-elf",
-        *os.environ.get("RUSTFLAGS", "").split(), env=RUST, code=None)
+    asked = shutil.which("rustc") and run(
+        "rustc", "--print=target-libdir", "--target=riscv32im-unknown-none-elf", *RUST["RUSTFLAGS"].split(), code=None)
     return unittest.skipUnless(asked and os.path.isdir(asked.stdout.strip()),
                                "no Rust with the target riscv32im-unknown-none-elf (make deps-ci)")(test)
 
