@@ -160,7 +160,7 @@ class Type:
     canonical: str
     words: int  # of its encoding; 0: dynamic
     needs_room: bool = False  # to be decoded
-    item: "Type | None" = None  # of a list
+    item: Type | None = None  # of a list
 
 
 class Generator:

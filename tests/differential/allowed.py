@@ -1,6 +1,7 @@
 """The differences that may stay. Each rule names its row in "Where Tandem differs" of docs/reference/rpc.md."""
 import re
-from typing import Callable, NamedTuple
+from collections.abc import Callable
+from typing import NamedTuple
 
 from tests.differential.chains import BLOCK_TXS
 from tests.differential.comparison import ABSENT, Difference

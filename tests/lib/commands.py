@@ -21,7 +21,7 @@ class Command(Process):
     def text(self) -> str:
         return self.out.read_text() + super().text()
 
-    def finish(self, code=0, seconds=PATIENCE_S) -> "Command":
+    def finish(self, code=0, seconds=PATIENCE_S) -> Command:
         """L1 makes blocks faster meanwhile, so that the command need not wait for their finality."""
         self.net.await_end(self, code, seconds)
         return self

@@ -7,7 +7,7 @@ import re
 import sys
 import tarfile
 import tempfile
-from typing import Iterator
+from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 COMPILED, FORGE_OUT = ROOT / "settlement/compiled", ROOT / "build/forge/out"

@@ -12,7 +12,7 @@ DELIVERED, RETURNED = 1, 2
 
 class Chain(Network):
     """One of two. L1's clock is that of both."""
-    other: "Chain"
+    other: Chain
     gateway = property(lambda self: self.l1.address(self.bridge, "l2Gateway()"))
 
     def homes_on_l1(self):

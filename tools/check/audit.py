@@ -1,8 +1,8 @@
 """Finds tests that no row runs, and patterns of the table that match nothing."""
 import fnmatch
 import re
+from collections.abc import Iterator
 from pathlib import Path
-from typing import Iterator
 
 from tools.check.plan import Plan
 from tools.check.records import Snapshot

@@ -5,8 +5,8 @@ import functools
 import hashlib
 import json
 import os
+from collections.abc import Iterable
 from pathlib import Path
-from typing import Iterable
 
 from tools.lint.tree import Tree
 

@@ -3,7 +3,7 @@ import dataclasses
 import math
 import os
 import re
-from typing import Iterable
+from collections.abc import Iterable
 
 from tools.check import records, scheduler, skips, supervisor, tally
 from tools.check.plan import Plan

@@ -8,8 +8,8 @@ import os
 import signal
 import sys
 import time
+from collections.abc import Callable
 from pathlib import Path
-from typing import Callable
 
 from tools.check import supervisor
 
@@ -26,13 +26,13 @@ class Task:
     timeout_s: float
     env: dict[str, str] = dataclasses.field(default_factory=dict)
     cwd: Path = Path(".")
-    after: list["Task"] = dataclasses.field(default_factory=list)
+    after: list[Task] = dataclasses.field(default_factory=list)
     lock: str = ""
     load: float = 0  # cores
     echoes: bool = False  # its log goes to the terminal as it grows
 
     status: int | None = None
-    blocked_by: "Task | None" = None  # the failed task for want of which it has not run
+    blocked_by: Task | None = None  # the failed task for want of which it has not run
     began: float = 0
     wall_s: float = 0
     cpu_s: float = 0

@@ -3,8 +3,9 @@ import dataclasses
 import difflib
 import graphlib
 import tomllib
+from collections.abc import Iterable, Iterator
 from pathlib import Path
-from typing import Any, Iterable, Iterator, TypeVar
+from typing import Any
 
 PATH = Path("tests/checks.toml")
 TIERS = ("test", "ci", "release")
@@ -46,9 +47,6 @@ class Row(Setup):
     also: tuple[str, ...] = ()
 
 
-Entry = TypeVar("Entry", bound=Setup)
-
-
 def require(holds: object, where: str, advice: str) -> None:
     if not holds:
         raise UsageError(f"{where}: {advice}")
@@ -60,7 +58,7 @@ def require_among(word: str, known: Iterable[str], where: str) -> None:
     require(word in names, where, f"`{word}` is unknown; try {', '.join(near) or 'adding it'}")
 
 
-def read_entry(kind: type[Entry], name: str, given: Any) -> Entry:
+def read_entry[Entry: Setup](kind: type[Entry], name: str, given: Any) -> Entry:
     where, defaults = f"{PATH}, [{kind.__name__.lower()}.{name}]", dataclasses.asdict(kind(name))
     require(isinstance(given, dict), where, "this must be a table")
     values: dict[str, Any] = {}

@@ -6,8 +6,9 @@ import functools
 import json
 import os
 import subprocess
+from collections.abc import Iterable
 from pathlib import Path
-from typing import Any, Iterable
+from typing import Any
 
 from tools.check.table import require
 

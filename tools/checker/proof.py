@@ -1,6 +1,5 @@
 """Proves one table: first the rules of the buses, each from the fewest assumptions, and then its specification."""
 from collections.abc import Callable, Iterable, Sequence
-from typing import TypeVar
 
 from checker import assumptions, buses, timing
 from checker.contracts import Level
@@ -12,7 +11,6 @@ from checker.job import require
 from checker.row import Leaf, Row
 from checker.spec import Spec, nothing
 
-T = TypeVar("T")
 
 # Leaving a constraint out is sound, and these limits on its columns only save time. The rules of the buses need none
 # of the long sums of products, and the order of rows needs only what is said of flags and counters.
@@ -29,7 +27,7 @@ class Proof:
         self._needs_samples = samples is not None
         self.claims = 0
 
-    def explore(self, level: Level, body: Callable[[Row], T], with_neighbours: bool = False) -> list[tuple[T, Leaf]]:
+    def explore[T](self, level: Level, body: Callable[[Row], T], with_neighbours: bool = False) -> list[tuple[T, Leaf]]:
         """Runs `body` on all rows that the table accepts, given the promises up to this level."""
         table, support = self._table, self._table.graph.support
         constraints = [c for c in table.constraints if c.name not in self._spec.set_aside + self._spec.deferred and

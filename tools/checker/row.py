@@ -1,9 +1,7 @@
 """A row as a specification sees it: the tuples that it sends and receives, in every row of a case at once."""
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterable, Sequence
-from typing import NamedTuple, NoReturn, TypeVar
+from typing import NamedTuple, NoReturn
 
 from checker import lookups
 from checker.bounds import P
@@ -20,7 +18,6 @@ from checker.job import Objection, require
 # Twice what `bytes` needs. A wrong table often has far more, and is refused sooner.
 _CASES_MAX = 2500
 
-T = TypeVar("T")
 # A field element. A Number stands for its residue.
 Element = Poly | int | Number
 
@@ -44,7 +41,7 @@ class Row:
 
     # ---- cases
 
-    def cases(self, body: Callable[[], T], is_local: bool = False) -> list[tuple[T, Leaf]]:
+    def cases[T](self, body: Callable[[], T], is_local: bool = False) -> list[tuple[T, Leaf]]:
         """Runs `body` on smaller and smaller cases until it ends for each. Returns its results in those with rows."""
         outer, unnamed = self.case, self.unnamed
         waiting, results = [outer], []
@@ -67,7 +64,7 @@ class Row:
         self.case, self.unnamed = outer, unnamed
         return results
 
-    def locally(self, body: Callable[[], T]) -> T:
+    def locally[T](self, body: Callable[[], T]) -> T:
         """Runs `body` by cases of its own, so that its splits do not multiply with those of other claims.
 
         It must return a plain value, and both that and the interactions that it names must be the same in all cases."""

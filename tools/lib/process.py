@@ -11,7 +11,8 @@ import sys
 import tempfile
 import threading
 import time
-from typing import Any, Callable
+from collections.abc import Callable
+from typing import Any
 
 from tools.lib.waiting import scaled, until
 

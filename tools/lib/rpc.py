@@ -6,12 +6,13 @@ import json
 import operator
 import socket
 import urllib.parse
-from typing import Any, Generator, Iterable, Iterator, Union
+from collections.abc import Generator, Iterable, Iterator
+from typing import Any
 
 from tools.lib import abi
 from tools.lib.waiting import scaled, until
 
-Url = Union[str, "Client"]
+type Url = str | Client
 REQUEST_S = 300
 BATCH_CALLS = 1000
 

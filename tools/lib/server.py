@@ -3,8 +3,9 @@ import contextlib
 import json
 import ssl
 import threading
+from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import Any, Callable
+from typing import Any
 
 
 def error(message: str, code: int = -32000) -> dict[str, Any]:
@@ -60,7 +61,7 @@ class Server:
         self.url = f"{'https' if tls else 'http'}://{self.address}"
         threading.Thread(target=self.server.serve_forever, args=(0.02,), daemon=True).start()
 
-    def __enter__(self) -> "Server":
+    def __enter__(self) -> Server:
         return self
 
     def __exit__(self, *_: Any) -> None:

@@ -1,7 +1,8 @@
 """Waiting for what cannot call back."""
 import os
 import time
-from typing import Any, Callable
+from collections.abc import Callable
+from typing import Any
 
 Errors = type[Exception] | tuple[type[Exception], ...]
 DEADLINE_S = 60

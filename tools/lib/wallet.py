@@ -1,5 +1,6 @@
 """Transactions signed with keys that are no secret."""
-from typing import Any, Iterable
+from collections.abc import Iterable
+from typing import Any
 
 from tools.lib.crypto import G, N, Point, keccak, point_add, point_mul, rlp
 from tools.lib.rpc import Client

@@ -4,7 +4,7 @@ it. The product uses nothing of the tests."""
 # mypy: allow-untyped-calls
 import ast
 import re
-from typing import Iterator
+from collections.abc import Iterator
 
 from tree import Tree, line_of, without_comments
 

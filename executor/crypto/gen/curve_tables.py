@@ -45,33 +45,33 @@ class Element:
     def __post_init__(self) -> None:
         self.re, self.im = self.re % self.p, self.im % self.p
 
-    def of(self, other: "Element | int") -> "Element":
+    def of(self, other: Element | int) -> Element:
         return Element(self.p, other) if isinstance(other, int) else other
 
-    def __add__(self, other: "Element | int") -> "Element":
+    def __add__(self, other: Element | int) -> Element:
         return Element(self.p, self.re + self.of(other).re, self.im + self.of(other).im)
 
-    def __sub__(self, other: "Element | int") -> "Element":
+    def __sub__(self, other: Element | int) -> Element:
         return self + self.of(other) * -1
 
-    def __mul__(self, other: "Element | int") -> "Element":
+    def __mul__(self, other: Element | int) -> Element:
         b = self.of(other)
         return Element(self.p, self.re * b.re - self.im * b.im, self.re * b.im + self.im * b.re)
 
-    def __truediv__(self, other: "Element | int") -> "Element":
+    def __truediv__(self, other: Element | int) -> Element:
         b = self.of(other)
         return self * b.conjugate() * pow(b.re**2 + b.im**2, -1, self.p)
 
-    def __pow__(self, exponent: int) -> "Element":
+    def __pow__(self, exponent: int) -> Element:
         out = self.of(1)
         for bit in bin(exponent)[2:]:
             out = out * out * (self if bit == "1" else 1)
         return out
 
-    def conjugate(self) -> "Element":
+    def conjugate(self) -> Element:
         return Element(self.p, self.re, -self.im)
 
-    def root(self) -> "Element":
+    def root(self) -> Element:
         """Of a square (Adj and Rodriguez-Henriquez 2012, algorithm 9)."""
         alpha, guess = self**((self.p - 1) // 2), self**((self.p + 1) // 4)
         out = guess * (Element(self.p, 0, 1) if alpha == self.of(-1) else (alpha + 1)**((self.p - 1) // 2))

@@ -2,7 +2,8 @@
 import collections
 import re
 import urllib.parse
-from typing import Any, Callable
+from collections.abc import Callable
+from typing import Any
 
 from tools.lib.server import Request, Server
 

@@ -39,7 +39,7 @@ def relay(to: str, original: str) -> str:
 
 
 class ControlServer(Beacon):
-    def __init__(self, control: "Control", port: int) -> None:
+    def __init__(self, control: Control, port: int) -> None:
         self.control = control
         super().__init__(control.engine.blobs, lambda: control.engine.head_time, port=port)
 

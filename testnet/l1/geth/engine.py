@@ -3,7 +3,8 @@ import hashlib
 import json
 import os
 import time
-from typing import Any, Sequence
+from collections.abc import Sequence
+from typing import Any
 
 from testnet.l1.geth.beacon import Blob, beacon_root
 from testnet.l1.geth.geth import LAUNCH, Geth

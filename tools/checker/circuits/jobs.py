@@ -3,7 +3,7 @@ import gc
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from checker.circuits import heights, inventory, layers, wiring, wiring_faults, wrap, wrap_faults, wrap_parts
 from checker.circuits.columns import Circuit, export, read_circuit
@@ -12,7 +12,6 @@ from checker.circuits.plonk import Columns, Gates, read_columns
 from checker.job import Job, refuses
 from checker.verifiers.order import Key, Shape
 
-T = TypeVar("T")
 
 CIRCUIT_EXPORTER = "tests/prover/checked/checked_export_circuit"
 WRAP_EXPORTER = "tests/prover/checked/checked_export_wrap"
@@ -36,7 +35,7 @@ FREE_FLAGS: dict[str, dict[str, int]] = {
 }
 
 
-def refuses_planted(check: Callable[[T], int], columns: T, plant: Callable[[T], None], reason: str) -> int:
+def refuses_planted[T](check: Callable[[T], int], columns: T, plant: Callable[[T], None], reason: str) -> int:
     plant(columns)
     return refuses(lambda: check(columns), reason)
 

@@ -1,6 +1,4 @@
 """A case is the set of rows that satisfy some facts. It proves a condition of all its rows, or is split."""
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
@@ -26,7 +24,7 @@ class Rule(NamedTuple):
     """An assumption that waits, as for its multiplicity to be known. `apply` returns None while it does, and then the
     rules that follow from it. `variables` are those to which it may give a range."""
 
-    apply: Callable[[Facts], Sequence["Rule"] | None]
+    apply: Callable[[Facts], Sequence[Rule] | None]
     variables: frozenset[int] = frozenset()
 
 

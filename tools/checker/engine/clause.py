@@ -1,6 +1,4 @@
 """The one form of every fact and claim: a disjunction of conditions on polynomials."""
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Iterable
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 A variable without a range is a field element. A variable with a range is the one integer in that range that stands for
 its element. Every rule adds a consequence or forgets something, so whatever follows from the facts holds for the row.
 """
-from __future__ import annotations
-
 import copy
 import itertools
 from collections import Counter

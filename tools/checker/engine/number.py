@@ -2,8 +2,6 @@
 
 A comparison returns a plain bool. Where it differs between rows, the case is split and the specification runs again.
 """
-from __future__ import annotations
-
 import math
 from typing import Protocol
 

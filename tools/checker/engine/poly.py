@@ -1,6 +1,4 @@
 """Polynomials with integer coefficients in numbered variables."""
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 
 from checker.bounds import P

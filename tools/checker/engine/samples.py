@@ -15,16 +15,16 @@ class Trace:
 
     height: int
     used: int
-    publics: "array.array[int]"
-    cells: "array.array[int]"  # column by column
+    publics: array.array[int]
+    cells: array.array[int]  # column by column
 
     @staticmethod
-    def load(data: bytes) -> "Trace":
+    def load(data: bytes) -> Trace:
         words = array.array("I", data)
         height, used, public_count = words[:3]
         return Trace(height, used, words[3:3 + public_count], words[3 + public_count:])
 
-    def samples(self) -> list["Sample"]:
+    def samples(self) -> list[Sample]:
         """Returns the rows in use, and the first unused one."""
         return [Sample(self, row) for row in range(min(self.used + 1, self.height))]
 

@@ -3,8 +3,6 @@
 The variables of a table of n columns are 0 to n - 1 for this row, then n for the next row, n for the previous row, and
 the public values.
 """
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

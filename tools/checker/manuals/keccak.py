@@ -5,11 +5,9 @@ as sums over GF(2) that are held as masks. Chi and iota take polynomials that ar
 """
 import itertools
 from collections.abc import Sequence
-from typing import TypeVar
 
 from checker.engine.poly import Poly
 
-T = TypeVar("T")
 ROUNDS = 24
 POSITIONS = [(x, y, z) for y, x, z in itertools.product(range(5), range(5), range(64))]
 
@@ -25,7 +23,7 @@ def theta(a: Sequence[int]) -> list[int]:
     return [a[_at(x, y, z)] ^ c[(x - 1) % 5, z] ^ c[(x + 1) % 5, (z - 1) % 64] for x, y, z in POSITIONS]
 
 
-def rho(a: Sequence[T]) -> list[T]:
+def rho[T](a: Sequence[T]) -> list[T]:
     """Algorithm 2."""
     offsets, x, y = {(0, 0): 0}, 1, 0
     for t in range(24):
@@ -34,7 +32,7 @@ def rho(a: Sequence[T]) -> list[T]:
     return [a[_at(x, y, z - offsets[x, y])] for x, y, z in POSITIONS]
 
 
-def pi(a: Sequence[T]) -> list[T]:
+def pi[T](a: Sequence[T]) -> list[T]:
     """Algorithm 3."""
     return [a[_at(x + 3 * y, x, z)] for x, y, z in POSITIONS]
 

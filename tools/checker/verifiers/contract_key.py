@@ -161,8 +161,8 @@ def decoded_results(terms: Terms, record: Record, is_edge: bool) -> list[int]:
 
 def check_record(record: Record, chip: dict[str, Any], log_rows: int, is_edge: bool) -> int:
     found = (record.log_rows, record.publics, record.tuple_max, *record.widths, record.interactions)
-    wanted = (log_rows, *(chip[name] for name in ("publics", "tuple_max", "fixed", "main", "bus")),
-              chip["interactions"] if is_edge else [])
+    wanted: tuple[Any, ...] = (log_rows, *(chip[name] for name in ("publics", "tuple_max", "fixed", "main", "bus")),
+                               chip["interactions"] if is_edge else [])
     require(found == wanted, "a record describes another table", f"{chip['name']}: {found}, and not {wanted}")
     require(next_columns(record) == chip["next"], "other openings at g z", chip["name"])
     require(not is_edge or not chip["constraints"], "the contract does not evaluate the edge's constraints")

@@ -136,7 +136,7 @@ class Shape:
     tables: Sequence[Table]
 
     @staticmethod
-    def of(exported: dict[str, Any]) -> "Shape":
+    def of(exported: dict[str, Any]) -> Shape:
         return replace(Shape(**exported), tables=[Table(**table) for table in exported["tables"]])
 
     @property

@@ -59,7 +59,7 @@ class Cost:
     host_s: float = 0
     in_turn_s: float = 0
 
-    def add(self, other: "Cost", times: float) -> None:
+    def add(self, other: Cost, times: float) -> None:
         for mine, theirs in (self.turn.by_kernel, other.turn.by_kernel), (self.turn.by_limit, other.turn.by_limit):
             mine.update({name: times * seconds for name, seconds in theirs.items()})
         self.host_s += times * other.host_s

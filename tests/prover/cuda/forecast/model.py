@@ -45,7 +45,7 @@ class Command:
     steps: list[list[tuple[str, int, int]]]  # one after the other; each has ranges (access, address, bytes)
 
     @staticmethod
-    def parse(line: str) -> "Command":
+    def parse(line: str) -> Command:
         head, *steps = line.split(" then ")
         verb, kernel, *counts = head.split()
         return Command(verb, kernel.removeprefix("td_"), {name: int(value) for name, value in
