@@ -6,13 +6,15 @@ SHELL := /bin/bash
 # For tests.lib.
 export PYTHONPATH := $(CURDIR)
 export PYTHONDONTWRITEBYTECODE := 1
+# What tools/toolchain.sh installs where the machine's own is too old.
+export PATH := $(CURDIR)/build-tools/toolchain/bin:$(PATH)
 
 BUILD ?= build
 PREFIX ?= /usr/local
 DESTDIR ?=
 JOBS ?= $(shell nproc)
 # A warning is an error with the compiler that CI has.  Another one's new warning must not stop a user.
-WERROR ?= $(if $(CI)$(shell $(CC) -v 2>&1 | tr '\n' ' ' | grep 'Target: x86_64.*gcc version 12.*Debian'),true,false)
+WERROR ?= $(if $(CI)$(shell $(CC) -v 2>&1 | tr '\n' ' ' | grep 'Target: x86_64.*gcc version 16'),true,false)
 VECTORS ?= ../shared/vectors
 SEED ?= 1
 # The GPU of `make gpu`.
@@ -39,8 +41,8 @@ CAMPAIGNS ?=
 SINCE ?= 245cc371
 # Options of the runner, such as --dry-run.
 CHECK ?=
-RUNNER = BUILD=$(BUILD) JOBS=$(or $(TEST_JOBS),$(JOBS)) VECTORS=$(VECTORS) SEED=$(SEED) MESON_OPTIONS="$(MESON_OPTIONS)" \
-	exec python3 -m tools.check $(CHECK)
+RUNNER = tools/toolchain.sh && BUILD=$(BUILD) JOBS=$(or $(TEST_JOBS),$(JOBS)) VECTORS=$(VECTORS) SEED=$(SEED) \
+	MESON_OPTIONS="$(MESON_OPTIONS)" exec python3 -m tools.check $(CHECK)
 ROWS := $(sort $(shell sed -nE 's/^\[row\.([^]]*)\].*/\1/p; s/^also = \[([^]]*)\].*/\1/p' tests/checks.toml | tr '",' '  '))
 
 # No target is a file.
@@ -100,7 +102,7 @@ dist-arm64: payload ## the same for arm64, cross-compiled and without kernels, i
 	@python3 packaging/dist.py --build $(BUILD) --arm64 build-arm64
 
 clean: ## remove every build folder the Makefile makes
-	rm -rf build build-arm64 build-nodejs build-fuzz build-tsan build-cov build-asan build-tools
+	rm -rf build build-arm64 build-fuzz build-tsan build-cov build-asan build-tools
 
 list_targets = sed -nE 's/^\#\#@ (.*)/\n\1/p; s/^([a-z0-9-]+):[^\#]*\#\# /  make \1\t/p' $(1) | expand -t 24 | tail -n +2
 
@@ -113,21 +115,24 @@ help-campaigns: check-table ## the checks, and the targets of further benchmarks
 ##@ Set up
 
 deps: ## install what building and testing needs and the machine lacks (apt-get)
+	@tools/toolchain.sh
 	@tools/deps.sh
 
 deps-run:
+	@tools/toolchain.sh
 	@tools/deps.sh run
 	@tools/deps.sh guest | sed '/everything is here/d' || echo "deps: going on with the released guest image alone"
 
-deps-all: ## the same, plus clang, clang-tidy and gcovr for fuzz, tidy and coverage
+deps-all: ## the same, plus clang, clang-tidy and what else the linters and walks need
+	@tools/toolchain.sh
 	@tools/deps.sh all
 
-deps-ci: deps-all geth npm-dapps ## the same, plus geth, nvcc and Rust for RISC-V; needs micromamba
+deps-ci: deps-all geth npm-dapps ## the same, plus geth, nvcc and Rust for RISC-V; needs micromamba and Rust
 	@tools/compilers.sh
 
 deps-dist:
 	@[ $(CUDA) != enabled ] || PATH=$$PATH:/usr/local/cuda/bin:build-tools/conda/bin command -v nvcc >/dev/null || { \
-		echo "dist: the CUDA kernels need nvcc. Install CUDA's toolkit, or run tools/compilers.sh (needs micromamba)."; \
+		echo "dist: the CUDA kernels need nvcc. Install CUDA's toolkit, or run tools/compilers.sh nvcc (needs micromamba)."; \
 		echo "For a tarball that proves on the CPU only: make dist CUDA=disabled"; exit 69; } >&2
 	@tools/deps.sh dist
 
@@ -140,7 +145,7 @@ geth: ## geth, in build-tools/bin; needs Go or micromamba
 npm: ## forge, anvil, solc and a second EVM, as package-lock.json names them
 	@rm -f node_modules/.package-lock.json && tools/npm.sh "development tools" .
 
-npm-hardhat: ## Hardhat, as another local L1; needs Node.js 22
+npm-hardhat: ## Hardhat, as another local L1
 	@tools/hardhat.sh Hardhat
 
 npm-dapps:

@@ -2,7 +2,16 @@ project('tandem', 'c',
   version: '0.5.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0',
-  default_options: ['c_std=c17', 'warning_level=3', 'buildtype=release', 'b_ndebug=false'])
+  default_options: ['warning_level=3', 'buildtype=release', 'b_ndebug=false'])
+
+compiler = meson.get_compiler('c')
+if not compiler.version().version_compare(compiler.get_id() == 'clang' ? '>=22' : '>=16')
+  error('Tandem needs GCC 16 or clang 22, and this is @0@ @1@: see docs/start/install.md'.format(
+    compiler.get_id(), compiler.version()))
+endif
+# Not by c_std: Debian 12's Meson knows no c23, and an existing build folder keeps its value.  Meson would
+# warn of the spelling with one dash.
+add_project_arguments('--std=c23', language: 'c')
 
 # docs/internals/style.md explains the choice; warning_level=3 adds -Wall -Wextra -Wpedantic.
 add_project_arguments('-Wconversion', '-Wshadow', '-Wstrict-prototypes', '-Wmissing-prototypes',
@@ -16,8 +25,8 @@ root = include_directories('.')
 fuzz_link_args = []
 fuzz_quiet_args = []
 if get_option('fuzz')
-  if meson.get_compiler('c').get_id() != 'clang'
-    error('-Dfuzz=true needs clang: CC=clang meson setup build-fuzz -Dfuzz=true (or `make fuzz`)')
+  if compiler.get_id() != 'clang'
+    error('-Dfuzz=true needs clang: CC=clang-22 meson setup build-fuzz -Dfuzz=true (or `make fuzz`)')
   endif
   lists = meson.project_source_root() / 'tests/fuzz'
   add_project_arguments('-fsanitize=fuzzer-no-link',
@@ -28,7 +37,7 @@ if get_option('fuzz')
   # For code whose comparisons hide no magic number: gas, digits, counters.  Reporting each of them
   # to libFuzzer was half of a run; branches are still reported.
   fuzz_quiet_args = ['-fno-sanitize-coverage=trace-cmp']
-elif get_option('b_sanitize') == 'address,undefined' and meson.get_compiler('c').get_id() == 'clang'
+elif get_option('b_sanitize') == 'address,undefined' and compiler.get_id() == 'clang'
   # A check that does not return compiles faster, and fails a test whatever its environment.
   add_project_arguments('-fno-sanitize-recover=all',
     '-fsanitize-ignorelist=' + meson.project_source_root() / 'tests/unsanitized.txt', language: 'c')
@@ -40,9 +49,9 @@ compute_args = get_option('optimize_compute') ? ['-O2'] : []
 # time in what it calls: SQLite, libsodium, the executor or the prover.
 # Without inlining, gcc takes a view of a buffer that is filled later for a read of it.
 command_args = get_option('optimization') == '3' ? ['-O0'] : []
-command_args += meson.get_compiler('c').get_supported_arguments('-Wno-maybe-uninitialized')
+command_args += compiler.get_supported_arguments('-Wno-maybe-uninitialized')
 glue_args = get_option('optimization') == '3' ? ['-O1'] : []
-pch = meson.get_compiler('c').get_id() == 'gcc' ? [meson.project_source_root() / 'tools/pch/library.h'] : []
+pch = compiler.get_id() == 'gcc' ? [meson.project_source_root() / 'tools/pch/library.h'] : []
 # The vector kernels keep ASan there.  UBSan makes their unrolled code compile for minutes; `make fuzz` has it.
 vector_args = ['-O3'] + (get_option('optimize_compute') ? ['-fno-sanitize=undefined'] : [])
 
@@ -85,8 +94,21 @@ test_env = {
 nvcc = find_program('nvcc', '/usr/local/cuda/bin/nvcc', 'build-tools/conda/bin/nvcc', required: get_option('cuda'))
 if nvcc.found()
   nvcc_release = run_command(nvcc, '--version', check: false).stdout().split('release ')[-1].split(',')[0]
+  # nvcc refuses a g++ that is newer than itself.  It only preprocesses with it, since the kernels have no host code.
+  nvcc_host = []
+  foreach name : ['g++', 'g++-15', 'g++-14', 'g++-13', 'g++-12', 'g++-11']
+    if run_command(nvcc, '-ccbin', name, '-E', '-x', 'cu', '/dev/null', check: false).returncode() == 0
+      nvcc_host = ['-ccbin', name]
+      break
+    endif
+  endforeach
+  nvcc_why = ''
   if not nvcc_release.version_compare('>=11.8')
     nvcc_why = '@0@ is of release "@1@"; 11.8 or later is needed'.format(nvcc.full_path(), nvcc_release)
+  elif nvcc_host == []
+    nvcc_why = '@0@ accepts no g++ on PATH; install g++-12'.format(nvcc.full_path())
+  endif
+  if nvcc_why != ''
     message(nvcc_why)
     nvcc = find_program('nvcc', required: get_option('cuda').require(false, error_message: nvcc_why))
   endif
@@ -146,7 +168,7 @@ custom_target('top-tandem-sim-planted', input: tandem_sim_planted, output: 'tand
   build_by_default: true, command: ['cp', '-f', '@INPUT@', '@OUTPUT@'])
 
 summary({
-  'compiler': meson.get_compiler('c').get_id() + ' ' + meson.get_compiler('c').version(),
+  'compiler': compiler.get_id() + ' ' + compiler.version(),
   'build type': get_option('buildtype'),
   'sanitizers': get_option('b_sanitize'),
 }, section: 'Build')

@@ -45,6 +45,6 @@ endif
 ckzg_args = ['-isystem', ckzg_dir / 'c-kzg', '-isystem', ckzg_dir / 'blst/bindings']
 ckzg_lib = static_library('ckzg', ckzg_dir / 'c-kzg/ckzg.c', ckzg_dir / 'blst/src/server.c',
   ckzg_dir / 'blst/build/assembly.S', ckzg_dir / 'trusted_setup.c',
-  c_args: ckzg_args + ['-D__BLST_PORTABLE__', '-O2', '-w', '-fno-builtin', '-fno-sanitize=all'],
-  implicit_include_directories: false, override_options: ['werror=false', 'c_std=gnu17'])
+  c_args: ckzg_args + ['-std=gnu17', '-D__BLST_PORTABLE__', '-O2', '-w', '-fno-builtin', '-fno-sanitize=all'],
+  implicit_include_directories: false, override_options: ['werror=false'])
 blst = declare_dependency(link_with: ckzg_lib, compile_args: ['-isystem', ckzg_dir / 'blst/bindings'])

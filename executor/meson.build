@@ -40,11 +40,9 @@ foreach source : executor_src + bn254_src + executor_native_src
     executor_rest_src += source
   endif
 endforeach
-# gcc 14 sees overflows on paths of secp_scalar.c and diff_encode.c that cannot be taken.  Rewriting them would change
+# gcc sees overflows on paths of secp_scalar.c and diff_encode.c that cannot be taken.  Rewriting them would change
 # the guest image.
-executor_cc = meson.get_compiler('c')
-executor_quiet_args = executor_cc.get_id() == 'gcc' and executor_cc.version().version_compare('>=14') ? [
-  '-Wno-array-bounds', '-Wno-stringop-overflow'] : []
+executor_quiet_args = compiler.get_id() == 'gcc' ? ['-Wno-array-bounds', '-Wno-stringop-overflow'] : []
 # Without compute_args: with sanitizers, clang takes half a minute to optimize each interpreter, and with
 # libFuzzer's counters minutes.
 executor_scalar_lib = static_library('executor_scalar', executor_scalar_src,

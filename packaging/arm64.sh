@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Cross-compile the tarball's programs for arm64 in FOLDER, against Debian's packages, which are unpacked in
-# FOLDER/sysroot and not installed.  Usage: packaging/arm64.sh FOLDER [MESON OPTION…]
+# FOLDER/sysroot and not installed.  The compiler is clang, since Debian 12's GCC for arm64 knows too little C23.
+# Usage: packaging/arm64.sh FOLDER [MESON OPTION…]
 set -eu -o pipefail
 mkdir -p "$1"
 folder=$(realpath "$1")
@@ -18,7 +19,7 @@ fetch_libraries() {
     # Another source of this machine may lack arm64.  If Debian's does, the next command says so.
     "${apt[@]}" update || true
     # shellcheck disable=SC2046  # one word for each package
-    "${apt[@]}" install -y --download-only --no-install-recommends libc6-dev $(tools/deps.sh --libraries)
+    "${apt[@]}" install -y --download-only --no-install-recommends libc6-dev libgcc-12-dev $(tools/deps.sh --libraries)
     for package in "$state"/archives/*.deb; do
         dpkg-deb --extract "$package" "$root"
         # As much of dpkg's database as dist.py asks for: each file's package, and its source.
@@ -50,7 +51,7 @@ if [ ! -f "$folder/cross.ini" ]; then
     fetch_anvil
     cat >"$folder/cross.ini" <<EOF
 [binaries]
-c = ['aarch64-linux-gnu-gcc', '--sysroot=$root']
+c = ['clang-22', '--target=aarch64-linux-gnu', '--sysroot=$root']
 ar = 'aarch64-linux-gnu-ar'
 strip = 'aarch64-linux-gnu-strip'
 pkgconfig = 'pkg-config'

@@ -8,6 +8,7 @@ build=$1
 jobs=$2
 branches_min=95
 
+tools/venv.sh coverage tools/coverage-requirements.txt
 find "$build" -name '*.gcda' -delete
 # Unoptimised and instrumented: allow the tests ten times their usual time.
 meson test -C "$build" --num-processes "$jobs" --timeout-multiplier 10 --print-errorlogs --suite consensus --suite sim
@@ -21,9 +22,9 @@ done
 
 # The last argument: search this build alone; by default gcovr reads every build folder of the tree.
 status=0
-gcovr --root . --object-directory "$build" --filter 'consensus/' --exclude-directories '.*planted.*' \
+build-tools/coverage/bin/gcovr --root . --object-directory "$build" --filter 'consensus/' --exclude-directories '.*planted.*' \
     --exclude-branches-by-pattern '.*\bTD_ASSERT\w*\(.*' --exclude-unreachable-branches \
-    --branches --print-summary --fail-under-branch "$branches_min" \
+    --txt-metric branch --print-summary --fail-under-branch "$branches_min" \
     "$build" >"$build/coverage.txt" || status=$?
 cat "$build/coverage.txt"
 percent=$(sed -n 's/^branches: \([0-9.]*%\).*/\1/p' "$build/coverage.txt")

@@ -4,7 +4,7 @@
 #   guest the cross compiler, without which `make install` has only the released guest image
 #   lint  what `make lint` runs        test  run and guest, and what else `make test` needs
 #   checked  Coq and Python's venv, for `make checked`        checked-long  the second solver
-#   all   test, lint and checked plus clang, its sanitizer runtimes, clang-tidy and gcovr (fuzz, tidy, coverage, CI), and
+#   all   test, lint and checked plus clang, its sanitizer runtimes and clang-tidy (fuzz, tidy, CI), and
 #         qemu-user (one more check of the emulator)
 #   fleet test plus Prometheus, which `make fleet` uses if it is there; Debian starts it as a service
 #   docs  mkdocs, for `make docs` and `make install`        diagrams  Graphviz
@@ -21,8 +21,8 @@ has_header() { echo "#include <$1>" | cc -E -x c - >/dev/null 2>&1; }
 has_postgres() { has_command initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null; }
 has_theme() { mkdocs build --help 2>&1 | grep -q "$1"; }
 has_sanitizers() {
-    has_command clang && echo 'int main(void){return 0;}' |
-        clang -fsanitize=address,undefined -x c - -o /dev/null >/dev/null 2>&1
+    has_command clang-22 && echo 'int main(void){return 0;}' |
+        clang-22 -fsanitize=address,undefined -x c - -o /dev/null >/dev/null 2>&1
 }
 
 # package | probe
@@ -46,10 +46,8 @@ duktape-dev|has_library duktape
 node-big-integer|[ -f /usr/share/nodejs/big-integer/BigInteger.js ]
 libevent-dev|has_library libevent_core
 libcurl4-openssl-dev|has_library libcurl
-libisal-dev|has_library libisal
-npm|has_command npm'
+libisal-dev|has_library libisal'
 VERSIONS='meson 1.0
-python3 3.9
 libcurl 7.85
 libcrypto 3.0
 libsecp256k1 0.2
@@ -72,21 +70,15 @@ ALL=$DOCS$'\n'$DIST$'\n'$VENV'
 spin|has_command spin
 gdb|has_command gdb
 procps|has_command pgrep
-clang|has_command clang
-libclang-rt-14-dev|has_sanitizers
-clang-tidy|has_command clang-tidy
+clang-22|has_command clang-22
+libclang-rt-22-dev|has_sanitizers
+clang-tidy-22|has_command clang-tidy-22
 chromium|has_command chromium
 fish|has_command fish
 zsh|has_command zsh
 nginx-light|has_command nginx || [ -x /usr/sbin/nginx ]
-flake8|has_command flake8
-gcovr|has_command gcovr
 golang-go|has_command gofmt
 checkstyle|has_command checkstyle
-rustfmt|has_command rustfmt
-mypy|has_command mypy
-rust-clippy|has_command /usr/bin/clippy-driver
-rustc|has_command /usr/bin/rustc
 shellcheck|has_command shellcheck
 softhsm2|has_command softhsm2-util
 opensc|has_command pkcs11-tool
@@ -100,12 +92,12 @@ case "${1:-test}" in
     test) wanted=$RUN$'\n'$TEST ;;
     checked) wanted=$VENV$'\n'$COQ ;;
     checked-long) wanted='cvc5|has_command cvc5' ;;
-    fuzz) wanted='llvm|has_command llvm-symbolizer' ;;
+    fuzz) wanted='llvm-22|has_command llvm-symbolizer-22' ;;
     fleet) wanted=$LINT$'\n'$RUN$'\n'$TEST$'\nprometheus|has_command promtool' ;;
     docs) wanted=$DOCS ;;
     diagrams) wanted='graphviz|has_command dot' ;;
     dist) wanted=$DIST ;;
-    arm64) wanted=$DIST$'\ngcc-aarch64-linux-gnu|has_command aarch64-linux-gnu-gcc\nqemu-user|has_command qemu-aarch64' ;;
+    arm64) wanted=$DIST$'\nclang-22|has_command clang-22\nbinutils-aarch64-linux-gnu|has_command aarch64-linux-gnu-ld\nqemu-user|has_command qemu-aarch64' ;;
     --libraries) grep -oE '^[a-z0-9-]+-dev' <<<"$RUN"; exit ;;
     packaging) wanted=$'debootstrap|has_command debootstrap\nbuildah|has_command buildah' ;;
     namespaces) wanted=$'iproute2|has_command ip\nnftables|has_command nft || has_command /usr/sbin/nft' ;;
@@ -126,7 +118,7 @@ check_versions() {
     [[ $wanted == *libcurl4* ]] || return 0
     while read -r name least; do
         case $name in
-            meson | python3) has=$($name --version | grep -oE '[0-9.]+' | tail -n 1) ;;
+            meson) has=$(meson --version) ;;
             *) has=$(pkg-config --modversion "$name") ;;
         esac
         printf '%s\n' "$least" "$has" | sort -CV || old+="deps: $name $has is too old: Tandem needs $least"$'\n'

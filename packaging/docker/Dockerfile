@@ -5,6 +5,8 @@
 FROM debian:12-slim AS base
 
 FROM base AS packages
+# A checkout fetches its GCC, Python and Node.js with it.
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
 COPY . /src
 RUN mkdir /packages && cd /src && if [ -f meson.build ]; then \
       apt-get update && apt-get install -y --no-install-recommends make git ca-certificates && make deb && cd build/deb; \

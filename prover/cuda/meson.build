@@ -8,7 +8,8 @@ if nvcc.found()
   if get_option('gpu_code') == 'all' and nvcc_release.version_compare('>=12.8')
     nvcc_code += ',sm_100,sm_120'
   endif
-  nvcc_command = [nvcc, '-fatbin', '-gencode', 'arch=compute_75,code=[@0@,compute_75]'.format(nvcc_code),
+  nvcc_command = [nvcc, nvcc_host, nvcc_release.version_compare('>=12.0') ? ['-std=c++20'] : [], '-fatbin',
+    '-gencode', 'arch=compute_75,code=[@0@,compute_75]'.format(nvcc_code),
     get_option('werror') ? ['-Werror', 'all-warnings'] : [],
     '-I', meson.project_source_root(), '-MMD', '-MF', '@DEPFILE@', '-o', '@OUTPUT@', '@INPUT@']
   embed_command = [find_program('python3'), files('embed.py'), '@INPUT@', '@OUTPUT@']

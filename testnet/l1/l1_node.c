@@ -104,8 +104,8 @@ bool testnet_l1_hardhat_command(struct testnet_l1_command *out, const struct tes
         !join(out->paths[0], root, "testnet/l1/hardhat/node_modules/hardhat") ||
         !join(out->paths[0], root, "testnet/l1/hardhat/serve.mjs"))
         return false;
-    /* tools/hardhat.sh puts a Node.js there when the system's is too old. */
-    if (!join(out->program, root, "build-nodejs/bin/node")) {
+    /* tools/toolchain.sh puts a Node.js there when the system's is too old. */
+    if (!join(out->program, root, "build-tools/toolchain/bin/node")) {
         snprintf(out->program, sizeof out->program, "/usr/bin/env");
         add(out, "env", NULL);
     }

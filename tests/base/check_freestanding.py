@@ -43,7 +43,7 @@ def main():
         with open(probe, "w", encoding="utf-8") as f:
             f.write("int probe;\n")
         try:
-            subprocess.run(["clang", *FLAGS, probe, "-o", probe + ".o"], check=True,
+            subprocess.run(["clang-22", *FLAGS, probe, "-o", probe + ".o"], check=True,
                            capture_output=True)
         except (OSError, subprocess.CalledProcessError):
             print("SKIP: no clang with a riscv32 target")
@@ -51,7 +51,7 @@ def main():
         defined, wanted = set(), {}
         for i, source in enumerate(sources):
             target = os.path.join(work, "%d.o" % i)
-            if subprocess.run(["clang", *FLAGS, "-I", root, source, "-o", target]).returncode != 0:
+            if subprocess.run(["clang-22", *FLAGS, "-I", root, source, "-o", target]).returncode != 0:
                 return 1
             for name, has in symbols(target):
                 if has:

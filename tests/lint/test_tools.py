@@ -222,6 +222,47 @@ class WholeCheck(unittest.TestCase):
         self.assertRegex(lines[-2], r"^tools \d+ s, test [1-9]\d* s, ci-rows \d+ s; \d+ s in all$")
 
 
+class Toolchain(unittest.TestCase):
+    """A copy of tools/toolchain.sh, on a PATH whose programs print the versions that the test gives them."""
+    NEW = {"gcc": "16.1.0", "python3": "Python 3.15.0", "node": "v26.0.0"}
+
+    def setUp(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        for folder in ("bin", "tools"):
+            (self.root / folder).mkdir()
+        shutil.copy(TOOLS / "toolchain.sh", self.root / "tools")
+        for name in ("bash", "grep", "head", "sort", "uname", "sed", "mkdir", "rm", "ln", "chmod"):
+            (self.root / "bin" / name).symlink_to(shutil.which(name))
+
+    def script(self, name, text):
+        (self.root / "bin" / name).write_text(f"#!{shutil.which('bash')}\n{text}\n")
+        (self.root / "bin" / name).chmod(0o755)
+
+    def check(self, **versions):
+        for name, version in (self.NEW | versions).items():
+            self.script(name, f"echo {version}")
+        return subprocess.run([self.root / "tools/toolchain.sh"], env={"PATH": str(self.root / "bin")},
+                              capture_output=True, text=True, check=False)
+
+    def test_new_tools_need_nothing(self):
+        done = self.check(gcc="17.0.1")
+        self.assertEqual((done.returncode, done.stdout + done.stderr), (0, ""))
+
+    def test_each_old_tool_is_named(self):
+        for name, version in {"gcc": "9.4.0", "python3": "Python 3.9.2", "node": "v18.19.0"}.items():
+            done = self.check(**{name: version})
+            self.assertEqual(done.returncode, 69)
+            self.assertRegex(done.stdout, rf"\Atoolchain: Tandem needs {name} .*\n\Z")
+            self.assertIn("install micromamba", done.stderr)
+
+    def test_only_the_old_tool_is_fetched_and_only_once(self):
+        self.script("micromamba", f'echo "${{@: -1}}" >>{self.root}/calls; mkdir -p "$5/bin"\n'
+                                  'printf "#!/bin/sh\\necho v26.1.0" >"$5/bin/node"; chmod +x "$5/bin/node"')
+        for _ in range(2):
+            self.assertEqual(self.check(node="v18.19.0").returncode, 0)
+        self.assertEqual((self.root / "calls").read_text(), "nodejs=26\n")
+
+
 class Deps(unittest.TestCase):
     """tools/deps.sh on a PATH that holds only what the test puts there."""
 

@@ -10,6 +10,7 @@ Usage: dist_job.py BUILD [debian12] [debian13] [image] [source]"""
 import json
 import os
 import pathlib
+import shutil
 import sys
 import time
 import unittest
@@ -105,7 +106,11 @@ class DistJob(unittest.TestCase):
         base = buildah("from", "scratch")
         buildah("add", base, bare_root("bookworm"), "/")
         buildah("commit", "--rm", base, "localhost/base")
+        # This machine's micromamba stands in for the image that has it.
+        (self.dir / "micromamba/bin").mkdir(parents=True)
+        shutil.copy(shutil.which("micromamba"), self.dir / "micromamba/bin")
         buildah("build", "--isolation", "chroot", "--pull-never", "--from", "localhost/base", "--tag", "tandem",
+                "--build-context", f"mambaorg/micromamba:2={self.dir / 'micromamba'}",
                 "--file", ROOT / "packaging/docker/Dockerfile", context)
         config = json.loads(buildah("inspect", "--type", "image", "tandem"))["OCIv1"]["config"]
         there = [*program, "run", "--isolation", "chroot", buildah("from", "--pull-never", "tandem"), "--"]

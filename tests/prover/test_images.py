@@ -30,7 +30,7 @@ class Images(unittest.TestCase):
             for part in PARTS:
                 (copy / part).parent.mkdir(parents=True, exist_ok=True)
                 (shutil.copytree if (ROOT / part).is_dir() else shutil.copy)(ROOT / part, copy / part)
-            other = next((c for c in ("clang", "gcc") if c != COMPILER and shutil.which(c)), COMPILER)
+            other = next((c for c in ("clang-22", "gcc") if not c.startswith(COMPILER) and shutil.which(c)), COMPILER)
             self.run_quietly("meson", "setup", "out", "-Dtests=disabled", "-Dcuda=disabled", "-Dbuildtype=debug",
                              "-Dguest=compiled", cwd=copy, env={**os.environ, "CC": other})
             names = [pathlib.Path(image).name for image in IMAGES]

@@ -17,6 +17,7 @@ import sys
 
 RELEASE = "ebb0fcd"
 HERE = pathlib.Path(__file__).resolve().parent
+VENV = HERE.parents[1] / "build-tools/lint/bin"
 # A moved file stays exempt while git still knows it for the same one.
 SIMILARITY = "30%"
 # Within one commit.  A part that is split off a file is less like it.
@@ -34,7 +35,7 @@ SHELL = re.compile(rb"#!.*\b(ba|da)?sh\b")
 # $0 is tandem, which generates the headers that the kit's file $1 may include. They look for ../tandem_abi.h.
 TIDY_SDK = """folder=$(mktemp -d); trap 'rm -r "$folder"' EXIT; cp sdk/*.idl sdk/examples/*.idl "$folder"
 for description in "$folder"/*.idl; do "$0" program bind "$description"; done
-clang-tidy --quiet '--checks=-clang-analyzer-*' --header-filter=sdk "$1" -- --target=riscv32 -ffreestanding \\
+clang-tidy-22 --quiet '--checks=-clang-analyzer-*' --header-filter=sdk "$1" -- --target=riscv32 -ffreestanding \\
     -Isdk -Isdk/examples -I"$folder" -isystem /usr/lib/picolibc/riscv64-unknown-elf/include"""
 
 
@@ -75,7 +76,7 @@ def clang_tidy(root: pathlib.Path, build: pathlib.Path, files: list[str], checks
     c_files = [name for name in files if name.endswith(".c")]
     built = compiled(root, build) if c_files else set()
     own_lines = json.dumps([{"name": name} for name in files if name.endswith((".c", ".h"))])
-    return [["clang-tidy", "-p", str(build / "tidy"), "--quiet", f"--checks={checks}", "--header-filter=.",
+    return [["clang-tidy-22", "-p", str(build / "tidy"), "--quiet", f"--checks={checks}", "--header-filter=.",
              f"--line-filter={own_lines}", *more, name] for name in c_files if root / name in built]
 
 
@@ -117,15 +118,14 @@ def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[
         "clang-tidy": clang_tidy(root, build, files, FAST_CHECKS),
         "clang-tidy-sdk": [["sh", "-ec", TIDY_SDK, str(build / "tandem"), name]
                            for name in files if name.startswith("sdk/") and name.endswith(".c")],
-        # Debian's, whatever toolchain rustup has chosen.
-        "clippy": [["/usr/bin/clippy-driver", "--sysroot=/usr", "--edition=2021", "--crate-type=lib", "--emit=metadata",
-                    "-Dwarnings", f"--out-dir={build}", name] for name in rust if name not in packages],
-        "rustfmt": [["rustfmt", "--check", "--edition=2021", *packages]] if packages else [],
+        "clippy": [["clippy-driver", "--edition=2024", "--crate-type=lib", "--emit=metadata", "-Dwarnings",
+                    f"--out-dir={build}", name] for name in rust if name not in packages],
+        "rustfmt": [["rustfmt", "--check", "--edition=2024", *packages]] if packages else [],
         # Older releases of gofmt exit 0 whatever they find.
         "gofmt": [["sh", "-c", 'gofmt -s "$0" | diff -u "$0" -', name] for name in go],
         "checkstyle": [["checkstyle", "-c", str(HERE / "checkstyle.xml"), *java]] if java else [],
-        "flake8": [["flake8", "--max-line-length=120", *python]] if python else [],
-        "mypy": [["mypy", "--strict", "--follow-imports=silent", f"--cache-dir={os.devnull}", *names,
+        "flake8": [[str(VENV / "flake8"), "--max-line-length=120", *python]] if python else [],
+        "mypy": [[str(VENV / "mypy"), "--strict", "--follow-imports=silent", f"--cache-dir={os.devnull}", *names,
                   *["--explicit-package-bases"] * (folder in IMPORTED_FROM_ROOT)] for folder, names in typed.items()],
         "eslint": [[*eslint, *scripts]] if scripts else [],
         "tsc": [[str(HERE / "node_modules/.bin/tsc"), "--strict", "--noEmit", "--project", project]

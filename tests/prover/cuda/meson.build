@@ -7,7 +7,7 @@ gpu_standin = shared_library('cuda', 'fatbin.c', 'libcuda.c', soversion: '1', li
 gpu_test_args = ['-DTD_STANDIN="' + gpu_standin.full_path() + '"']
 if nvcc.found()
   # What is on the path may be a link or a wrapper; nvcc itself knows where its toolkit is.
-  nvcc_steps = run_command(nvcc, '--dryrun', '-E', '-x', 'cu', '/dev/null', check: false).stderr()
+  nvcc_steps = run_command(nvcc, nvcc_host, '--dryrun', '-E', '-x', 'cu', '/dev/null', check: false).stderr()
   nvcc_top = nvcc_steps.split('#$ TOP=').get(1, fs.parent(fs.parent(nvcc.full_path()))).split('\n')[0]
   gpu_test_args += ['-idirafter', nvcc_top / 'include']
 endif
