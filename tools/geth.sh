@@ -3,7 +3,7 @@
 # Go comes from conda-forge where the system's is missing or too old, as Debian 12's is.
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
-version=1.17.10
+version=1.17.12
 go_minor=25
 tools=$PWD/build-tools
 PATH=$tools/go/bin:$PATH
