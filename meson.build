@@ -16,6 +16,8 @@ add_project_arguments('--std=c23', language: 'c')
 # docs/internals/style.md explains the choice; warning_level=3 adds -Wall -Wextra -Wpedantic.
 add_project_arguments('-Wconversion', '-Wshadow', '-Wstrict-prototypes', '-Wmissing-prototypes',
   '-Wswitch-enum', '-Wvla', '-Wformat=2', '-Wundef', language: 'c')
+# A table's column is often the sum of two enums' values.
+add_project_arguments(compiler.get_id() == 'clang' ? ['-Wno-enum-enum-conversion'] : [], language: 'c')
 add_project_arguments('-pipe', language: 'c')
 
 fs = import('fs')

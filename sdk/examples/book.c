@@ -98,8 +98,9 @@ uint64_t book_on_submit(struct abi_bytes batch)
     uint64_t volume = 0;
     tandem_require(EVM_TEST(EQ, EVM_GET(CALLER), EVM(SLOAD, u256_of(OPERATOR))),
                    "not the operator");
-    tandem_require(len % sizeof *orders == 0 && len / sizeof *orders <= ORDERS_MAX, "bad orders");
-    for (struct order *o = orders; o < orders + len / sizeof *o; o++) {
+    const size_t count = len / sizeof *orders;
+    tandem_require(len % sizeof *orders == 0 && count <= ORDERS_MAX, "bad orders");
+    for (struct order *o = orders; o < orders + count; o++) {
         o->price = __builtin_bswap32(o->price);
         o->amount = __builtin_bswap32(o->amount);
         volume += match(o);

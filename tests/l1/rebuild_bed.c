@@ -163,8 +163,9 @@ void rebuild_bed_request(struct rebuild_bed *b, struct exec_inbox_op op)
 
 static void append(struct node_l1_fetched *f, struct td_bytes more)
 {
-    f->data = realloc(f->data, f->data_len + more.len + 1u);
-    TD_ASSERT(f->data != NULL);
+    void *data = realloc(f->data, f->data_len + more.len + 1u);
+    TD_ASSERT(data != NULL);
+    f->data = data;
     if (more.len > 0)
         memcpy(f->data + f->data_len, more.ptr, more.len);
     f->data_len += more.len;
@@ -172,8 +173,9 @@ static void append(struct node_l1_fetched *f, struct td_bytes more)
 
 static void add_record(struct node_l1_fetched *f, const struct exec_chunk_record *x)
 {
-    f->records = realloc(f->records, (f->record_count + 1u) * sizeof *f->records);
-    TD_ASSERT(f->records != NULL);
+    void *records = realloc(f->records, (f->record_count + 1u) * sizeof *f->records);
+    TD_ASSERT(records != NULL);
+    f->records = records;
     struct l1_chunk_record *to = &f->records[f->record_count++];
     *to = (struct l1_chunk_record){x->length, x->hash, x->versioned_hash, {{0}}};
     memcpy(to->y.b, x->y, sizeof x->y);

@@ -301,7 +301,7 @@ static void make_home(void)
 {
     static const struct node_cli_spec SPEC = {.command = "fill", .usage = ""};
     cr_assert(mkdtemp(home) != NULL && (err = fmemopen(said, sizeof said, "w")) != NULL);
-    setbuf(err, NULL);
+    cr_assert_eq(setvbuf(err, NULL, _IONBF, 0), 0);
     cr_assert_eq(node_cli_parse(&cli, &SPEC, err, err, 3, (char *[]){"fill", "--home", home}), 0);
 }
 
@@ -325,7 +325,7 @@ static int load(const char *text)
     const struct td_bytes content = td_bytes_of_text(text);
     node_cli_home_path(path, &cli, "offers.toml");
     cr_assert_eq(td_file_replace(path, 0600, &content, 1), 0);
-    rewind(err);
+    cr_assert_eq(fseek(err, 0, SEEK_SET), 0);
     memset(said, 0, sizeof said);
     return filler_offers_load(&offers, &cli, err, NULL);
 }

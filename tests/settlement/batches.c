@@ -119,8 +119,8 @@ static void fill_data(uint8_t *data, size_t len, const struct node_closed *c)
     data[0] = (uint8_t)c->version;
     struct td_writer w;
     uint8_t *cursor = data + len - CURSOR_BYTES;
-    static const uint8_t TAG[12] = "TandemState2";
-    memcpy(cursor, TAG, sizeof TAG);
+    static const uint8_t TAG[] = "TandemState2";
+    memcpy(cursor, TAG, sizeof TAG - 1);
     td_writer_init(&w, cursor + CURSOR_BURNED_END - L1_ABI_WORD, L1_ABI_WORD);
     const struct td_hash burned = l1_abi_word_of_u64(c->number * 1000000000u);
     td_put_hash(&w, &burned);

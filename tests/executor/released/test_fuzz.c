@@ -150,8 +150,9 @@ static void join(const struct released_run *run)
         joined = (struct released_run){.statement = run->statement};
     else
         TD_ASSERT(exec_run_get_start(&start, &first, run->words, run->count) == TD_OK);
-    joined_words = realloc(joined_words, 4u * (joined.count + run->count - first));
-    TD_ASSERT(joined_words != NULL);
+    uint32_t *words = realloc(joined_words, 4u * (joined.count + run->count - first));
+    TD_ASSERT(words != NULL);
+    joined_words = words;
     memcpy(joined_words + joined.count, run->words + first, 4u * (run->count - first));
     joined.count += run->count - first;
     joined_words[2] = (uint32_t)joined.count;
