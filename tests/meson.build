@@ -2,9 +2,9 @@
 subdir('lint')
 subdir('jitter')
 if criterion.found()
-  # gold links the test programs in a fraction of the default linker's time.
+  # gold links the test programs in a fraction of the default linker's time.  clang's trees name lld.
   criterion = declare_dependency(dependencies: criterion,
-    link_args: meson.get_compiler('c').get_supported_link_arguments('-fuse-ld=gold'))
+    link_args: compiler.get_id() == 'gcc' ? compiler.get_supported_link_arguments('-fuse-ld=gold') : [])
   subdir('base')
   subdir('consensus')
   subdir('executor')

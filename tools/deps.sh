@@ -72,6 +72,7 @@ gdb|has_command gdb
 procps|has_command pgrep
 clang-22|has_command clang-22
 libclang-rt-22-dev|has_sanitizers
+lld-22|has_command ld.lld-22
 clang-tidy-22|has_command clang-tidy-22
 chromium|has_command chromium
 fish|has_command fish

@@ -371,9 +371,9 @@ static void lookup_finish(struct node_rpc_call *c)
     }
     const struct pooled *p = c->keep;
     struct exec_tx tx;
-    if (!judge(c, &tx,
-               exec_tx_decode(&tx, &c->worker->arena, td_bytes_of(p->raw, p->len),
-                              c->rpc->backend.genesis->chain_id)))
+    const enum exec_tx_verdict verdict = exec_tx_decode(
+        &tx, &c->worker->arena, td_bytes_of(p->raw, p->len), c->rpc->backend.genesis->chain_id);
+    if (!judge(c, &tx, verdict))
         return;
     tx.sender = p->sender;
     if (!wants_bytes(c))

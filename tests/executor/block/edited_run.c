@@ -99,9 +99,9 @@ void edited_run_splice(uint32_t block, size_t at, size_t removed, const uint32_t
                        size_t count)
 {
     edited.words[block_at(block)] += (uint32_t)(count - removed);
-    uint32_t *words = realloc(edited.words, 4u * (edited.count + count));
-    cr_assert_not_null(words);
-    edited.words = words;
+    uint32_t *grown = realloc(edited.words, 4u * (edited.count + count));
+    cr_assert_not_null(grown);
+    edited.words = grown;
     memmove(edited.words + at + count, edited.words + at + removed,
             4u * (edited.count - at - removed));
     if (count > 0)

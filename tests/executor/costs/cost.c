@@ -376,7 +376,7 @@ static void measure_batch(void)
     for (uint32_t batched = 0; batched < 2; batched++)
         cost_guest_rows(rows[batched], c, false, batched);
     chain_free(c);
-    the.batch_units = cost_units(rows[1]) - cost_units(rows[0]) + EXEC_NATIVE_V2_RECOVER;
+    the.batch_units = cost_units(rows[1]) - cost_units(rows[0]) + (double)EXEC_NATIVE_V2_RECOVER;
 }
 
 struct cost_figure cost_measure(const struct cost_row *row)
