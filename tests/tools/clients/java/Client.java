@@ -23,18 +23,18 @@ final class Client {
         return receipt.getTransactionHash();
     }
 
-    public static void main(String[] args) throws Exception {
+    static void main() throws Exception {
         var web3j = Web3j.build(new HttpService(System.getenv("RPC_URL")));
         var credentials = Credentials.create(System.getenv("PRIVATE_KEY"));
-        System.out.println(pay(web3j, credentials, System.getenv("PAYEE"), new BigDecimal(System.getenv("WEI"))));
+        IO.println(pay(web3j, credentials, System.getenv("PAYEE"), new BigDecimal(System.getenv("WEI"))));
 
         var number = DefaultBlockParameter.valueOf(new BigInteger(System.getenv("BLOCK")));
         var block = web3j.ethGetBlockByNumber(number, true).send().getBlock();
-        System.out.println(block.getHash());
+        IO.println(block.getHash());
         for (TransactionResult<?> result : block.getTransactions()) {
             var tx = (Transaction) result.get();
             var receipt = web3j.ethGetTransactionReceipt(tx.getHash()).send().getResult();
-            System.out.println(receipt.getTransactionHash() + " " + tx.getFrom());
+            IO.println(receipt.getTransactionHash() + " " + tx.getFrom());
         }
         web3j.shutdown();
     }

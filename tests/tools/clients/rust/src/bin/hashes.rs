@@ -2,10 +2,10 @@
 use alloy_consensus::proofs::ordered_trie_root_with_encoder;
 use alloy_consensus::{Receipt, TxEnvelope, TxReceipt};
 use alloy_eips::Encodable2718;
-use alloy_primitives::{Address, Bloom, Bytes, TxKind, B256, U256, U8};
+use alloy_primitives::{Address, B256, Bloom, Bytes, TxKind, U8, U256};
 use alloy_rlp::Encodable;
 use alloy_rpc_types_eth::Header;
-use serde_json::{from_value, Result, Value};
+use serde_json::{Result, Value, from_value};
 
 const DEPOSIT: u8 = 0x7e;
 
