@@ -30,7 +30,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 PACKAGES = HERE / "node_modules"
 HARDHAT, PONDER, ALTO = (PACKAGES / ".bin" / name for name in ("hardhat", "ponder", "alto"))
 # Hardhat also fetches a banner, but only for a terminal. alto reports only to a SENTRY_DSN.
-NO_TELEMETRY = {"HARDHAT_DISABLE_TELEMETRY": "true", "PONDER_TELEMETRY_DISABLED": "true", "SENTRY_DSN": ""}
+NO_TELEMETRY = {"HARDHAT_DISABLE_TELEMETRY": "true", "SENTRY_DSN": ""}
 CREATEX, SALT = "ba5ed099633d3b313e4d5f7bdc1305d3c28ba5ed", bytes([7] * 32)
 
 
@@ -253,7 +253,7 @@ def main() -> int:
     chosen_libraries = [name for name in steps if name in libraries.STEPS]
     for name in [] if args.inside else chosen_libraries:  # while the registries can still be reached
         libraries.install(name)
-    enter_namespaces(args.inside, ROOT / "build-nodejs/bin")
+    enter_namespaces(args.inside)
     run("ip", "link", "set", "lo", "up")
     steps["schema"] = functools.partial(schema, checkout=args.schema)
     failed = 0
