@@ -13,9 +13,9 @@ SOURCES = ROOT / "tests/tools/clients"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "tandem/clients"
 # By folder. The linters that need the libraries run here; Clippy stands in for rustc, so nothing is compiled twice.
 BUILDS = {
-    "python": ["python3 -m venv venv", "venv/bin/pip install --no-compile --requirement requirements.txt"],
+    "python": ["python3 -m venv --clear venv", "venv/bin/pip install --no-compile --requirement requirements.txt"],
     "java": ["rm -rf lib",
-             "mvn -B org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies -DoutputDirectory=lib",
+             "mvn -B validate dependency:copy-dependencies -DoutputDirectory=lib",
              "javac -Xlint:all,-path -Werror -cp lib/* Client.java"],
     "rust": ["cargo build --target-dir target --config build.rustc-workspace-wrapper='clippy-driver'"],
     "go": ["go build -o client", "go build -C hashes", "go vet ./..."],
@@ -23,10 +23,10 @@ BUILDS = {
 
 
 def build(folder: str) -> None:
-    """Builds a copy of the folder in the cache, unless that was built from the same files and commands."""
+    """Builds a copy of the folder in the cache, unless that was built from the same files, commands and Python."""
     copy, stamp = CACHE / folder, CACHE / folder / "built-from"
-    inputs = repr(BUILDS[folder] + [path.read_text() for path in sorted((SOURCES / folder).rglob("*"))
-                                    if path.is_file() and path.suffix != ".pyc"])
+    files = [path for path in sorted((SOURCES / folder).rglob("*")) if path.is_file() and path.suffix != ".pyc"]
+    inputs = repr([sys.version, *BUILDS[folder], *(path.read_text() for path in files)])
     copy.mkdir(parents=True, exist_ok=True)
     with open(copy / "lock", "w") as lock:  # another checkout may be at it
         fcntl.flock(lock, fcntl.LOCK_EX)
