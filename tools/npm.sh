@@ -10,31 +10,11 @@ skip() {
     echo "0 passed, 0 failed, 1 skipped"
     exit 77
 }
-command -v npm >/dev/null || skip "$1: no npm here (Debian: apt-get install npm)"
+command -v npm >/dev/null || skip "$1: no npm here; it comes with Node.js 26"
 # What a lock names is there once: npm notes it in node_modules.
 [ "$2/node_modules/.package-lock.json" -nt "$2/package-lock.json" ] && exit 0
 
-# npm silently leaves out an optional package whose "engines" this Node.js does not meet.  Foundry's native programs ask
-# for Node.js 20 and Debian 12 has 18, so there the packages are installed from a copy of the lock without that field.
-install_despite_engines() {
-    local copy status
-    copy=$(mktemp -d) || return
-    cp "$1/package.json" "$copy"
-    [ ! -f "$1/.npmrc" ] || cp "$1/.npmrc" "$copy"
-    node -e 'const lock = JSON.parse(require("fs").readFileSync(0));
-        for (const [name, entry] of Object.entries(lock.packages)) if (name.includes("@foundry-rs/")) delete entry.engines;
-        console.log(JSON.stringify(lock));' <"$1/package-lock.json" >"$copy/package-lock.json" &&
-        npm ci --prefix "$copy" --loglevel=error --fetch-retries=1 &&
-        rm -rf "$1/node_modules" && mv "$copy/node_modules" "$1"
-    status=$?
-    rm -rf "$copy"
-    return "$status"
-}
-if [ "$(node -p 'parseInt(process.versions.node) < 20')" = true ]; then
-    said=$(install_despite_engines "$2" 2>&1) && exit 0
-else
-    said=$(npm ci --prefix "$2" --loglevel=error --fetch-retries=1 2>&1) && exit 0
-fi
+said=$(npm ci --prefix "$2" --loglevel=error --fetch-retries=1 2>&1) && exit 0
 grep -qE 'ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ETIMEDOUT|ENETUNREACH' <<<"$said" &&
     skip "$1: the npm registry cannot be reached"
 echo "$said"

@@ -3,10 +3,10 @@
 // It is the server of `hardhat node`, without that command's log of every request.  The chain is in memory only.
 import { parseArgs } from "node:util";
 
-const NODE_MAJOR_MIN = 22;
+const NODE_MAJOR_MIN = 26;
 
 if (parseInt(process.versions.node, 10) < NODE_MAJOR_MIN) {
-  console.error(`Hardhat needs Node.js ${NODE_MAJOR_MIN} or later, and this is ${process.versions.node}: make npm-hardhat`);
+  console.error(`Hardhat's L1 needs Node.js ${NODE_MAJOR_MIN} or later, and this is ${process.versions.node}`);
   process.exit(78);
 }
 
