@@ -29,7 +29,7 @@ def _prepare() -> None:
 def bundle(source: str, out: pathlib.Path, *flags: str, platform: str = "node") -> pathlib.Path:
     """Writes that JavaScript with all that it imports, as if it lay in SCRIPTS. `flags` are esbuild's."""
     _prepare()
-    run(PACKAGE / "node_modules/.bin/esbuild", "--bundle", "--format=esm", f"--platform={platform}", "--target=es2022",
+    run(PACKAGE / "node_modules/.bin/esbuild", "--bundle", "--format=esm", f"--platform={platform}", "--target=es2025",
         f"--outfile={out}", *flags, input=source, cwd=SCRIPTS)
     return out
 

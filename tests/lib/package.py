@@ -47,8 +47,8 @@ class Project:
 
     def verify(self) -> None:
         """Needs the packages viem, typescript and @types/node, and compiles the scripts."""
-        self.run("node_modules/.bin/tsc", "--strict", "--skipLibCheck", "--module", "nodenext", "src/swap.ts",
-                 "src/actions.ts", "src/fast.ts")
+        self.run("node_modules/.bin/tsc", "--strict", "--skipLibCheck", "--module", "nodenext", "--types", "node",
+                 "src/swap.ts", "src/actions.ts", "src/fast.ts")
         (self.folder / "remappings.txt").write_text("@tandem/viem/=node_modules/@tandem/viem/\n")
         (self.folder / "src/Imports.sol").write_text('import "@tandem/viem/contracts/bridge/IL2Bridge.sol";')
         self.run(FORGE, "build", "--root", ".", "--offline", "--use", ROOT / "tools/solc.mjs")

@@ -16,7 +16,7 @@ const { outputFiles, metafile } = await build({
   bundle: true,
   minify: true,
   format: "esm",
-  target: "es2022",
+  target: "es2025",
   legalComments: "none",
   metafile: true,
 });
@@ -25,9 +25,9 @@ const digest = (text) => `'sha256-${createHash("sha256").update(text).digest("ba
 const packages = new Set(
   Object.keys(metafile.inputs).flatMap((path) => path.match(/.*node_modules\/(?:@[^/]+\/)?[^/]+/) ?? []),
 );
-const licenses = [...packages]
-  .sort()
-  .map((path) => `${path.split("node_modules/").pop()}\n\n${readFileSync(join(here, path, "LICENSE"))}`);
+const licenseOf = (path) => `${path.split("node_modules/").pop()}\n\n${readFileSync(join(here, path, "LICENSE"))}`;
+// viem has its own versions of the @noble packages.
+const licenses = [...new Set(packages.values().map(licenseOf))].sort();
 
 mkdirSync(dirname(out), { recursive: true });
 // settings.ts narrows connect-src to the configured endpoints.

@@ -1,24 +1,23 @@
 // The cipher of docs/internals/envelopes.md, in its notation, and independent of the node's.
-import { chacha20poly1305 } from "@noble/ciphers/chacha";
-import { Field } from "@noble/curves/abstract/modular";
-import { bls12_381 as bls } from "@noble/curves/bls12-381";
-import { sha512 } from "@noble/hashes/sha2";
-import { randomBytes } from "@noble/hashes/utils";
+import { chacha20poly1305 } from "@noble/ciphers/chacha.js";
+import { Field } from "@noble/curves/abstract/modular.js";
+import { bls12_381 as bls } from "@noble/curves/bls12-381.js";
+import { sha512 } from "@noble/hashes/sha2.js";
+import { randomBytes } from "@noble/hashes/utils.js";
 import { bytesToBigInt, concatBytes, numberToBytes, stringToBytes } from "viem";
 
 export type KeyList = { domain: Uint8Array; members: { address: Uint8Array; key: Uint8Array; shares: number }[] };
 /** `nonce` is the payer's. `padded` is a power of two from 128 to 8,192, and at least the plaintext's length plus 2. */
 export type Terms = { payer: Uint8Array; nonce: number; gas: number; lastHeight: number; padded: number };
 
-const Point = bls.G1.ProjectivePoint,
+const { Point } = bls.G1,
   G = Point.BASE,
   Q = bls.fields.Fr.ORDER,
   F = Field(2n ** 31n - 2n ** 24n + 1n);
 const ELEMENTS = [0, 1, 2, 3, 4];
 type Part = Uint8Array | typeof G;
 
-const join = (...parts: Part[]) =>
-  concatBytes(parts.map((part) => ("toRawBytes" in part ? part.toRawBytes(true) : part)));
+const join = (...parts: Part[]) => concatBytes(parts.map((part) => ("toBytes" in part ? part.toBytes(true) : part)));
 const be = (value: number | bigint, size: number) => numberToBytes(value, { size });
 const H = (tag: string, ...parts: Part[]) => sha512(join(stringToBytes(`TandemEnvelope1 ${tag}\0`), ...parts));
 const S = (tag: string, ...parts: Part[]) => bytesToBigInt(H(tag, ...parts)) % Q;
@@ -30,9 +29,8 @@ function V(tag: string, ...parts: Part[]): bigint[] {
 }
 
 function point(bytes: Uint8Array): typeof G {
-  const read = Point.fromHex(bytes); // checks the subgroup
-  if (bytes.length !== 48 || read.equals(Point.ZERO))
-    throw new RangeError("A point must be compressed, and not the identity.");
+  const read = Point.fromBytes(bytes); // checks the subgroup
+  if (bytes.length !== 48 || read.is0()) throw new RangeError("A point must be compressed, and not the identity.");
   return read;
 }
 
@@ -84,7 +82,7 @@ export function encrypt(
     .map((mask, i) => vector(lagrange(fixed, t + i).map((y, e) => F.sub(y, mask[e]!))));
   const cipher = chacha20poly1305(H("body", label, vector(seed)).subarray(0, 32), new Uint8Array(12));
   const message = join(be(plaintext.length, 2), plaintext, new Uint8Array(terms.padded - 2 - plaintext.length));
-  const G2 = Point.fromAffine(bls.G1.hashToCurve(new Uint8Array(), { DST: "TandemEnvelope1 generator" }).toAffine());
+  const G2 = bls.G1.hashToCurve(new Uint8Array(), { DST: "TandemEnvelope1 generator" });
   const rest = join(U, G2.multiply(r), ...corrections, cipher.encrypt(message));
   return join(header, rest, proof("envelope", r, [G, G2], label, rest));
 }

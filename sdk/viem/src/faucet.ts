@@ -1,4 +1,4 @@
-import { randomBytes } from "@noble/hashes/utils";
+import { randomBytes } from "@noble/hashes/utils.js";
 import { type Address, type Hash, createClient, encodeFunctionData, http, parseEther, toHex } from "viem";
 import { testTokenAbi } from "./abi.js";
 import type { BridgeClient } from "./contracts.js";

@@ -36,7 +36,7 @@ const membersOf = (value: unknown) => (value ?? {}) as Record<string, unknown>;
 async function download(url: string, timeout: number): Promise<unknown> {
   const connection = new AbortController();
   let timer: ReturnType<typeof setTimeout> | undefined, reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
-  // The signal alone is not enough: in Node.js 20, it stops reaching a body once the request is garbage collected.
+  // The signal alone is not enough: it does not end the pause before the second try.
   const late = new Promise<never>((_, reject) => {
     timer = setTimeout(() => reject(new TandemError(`The filler has not answered within ${timeout} ms.`)), timeout);
   });

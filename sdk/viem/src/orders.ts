@@ -1,5 +1,5 @@
 // Orders of fast transfers and withdrawals, as Advance.sol defines them: how one is made, and what has become of it.
-import { randomBytes } from "@noble/hashes/utils";
+import { randomBytes } from "@noble/hashes/utils.js";
 import {
   type Address,
   type ContractFunctionArgs,

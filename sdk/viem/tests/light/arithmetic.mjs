@@ -1,18 +1,18 @@
 // Signatures at the edges of the curve's arithmetic, which no signer would come upon. cases.mjs runs these tests.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { invert } from "@noble/curves/abstract/modular";
-import { secp256k1 } from "@noble/curves/secp256k1";
+import { invert } from "@noble/curves/abstract/modular.js";
+import { secp256k1 } from "@noble/curves/secp256k1.js";
 import { concat, keccak256, toHex } from "viem";
 import { isSignedBy } from "../../src/light/signatures.js";
 
-const { ProjectivePoint, CURVE } = secp256k1,
-  { BASE } = ProjectivePoint,
-  { n, Gx } = CURVE,
+const { Point } = secp256k1,
+  { BASE } = Point,
+  { n, p, Gx } = Point.CURVE(),
   DIGEST = BigInt(keccak256("0x"));
 const word = (value) => toHex(value, { size: 32 });
-const times = (point, scalar) => (scalar % n ? point.multiply(scalar % n) : ProjectivePoint.ZERO);
-const pointAt = (x, parity) => ProjectivePoint.fromHex(`0${2n + parity}${word(x).slice(2)}`);
+const times = (point, scalar) => (scalar % n ? point.multiply(scalar % n) : Point.ZERO);
+const pointAt = (x, parity) => Point.fromHex(`0${2n + parity}${word(x).slice(2)}`);
 
 /** The key for which the point of a nonce and `s` are a signature of `z`. */
 const keyOf = (point, s, z = DIGEST) => times(times(point, s).subtract(times(BASE, z)), invert(point.x, n));
@@ -27,11 +27,11 @@ export function testArithmetic() {
         assert.ok(verifies(key, x, parity, 7n));
         assert.ok(!verifies(key, x, 1n - parity, 7n) && !verifies(key.negate(), x, parity, 7n));
       }
-    for (const x of [0n, 5n, n, CURVE.Fp.ORDER - 1n]) assert.ok(!verifies(BASE, x, 0n, 7n));
+    for (const x of [0n, 5n, n, p - 1n]) assert.ok(!verifies(BASE, x, 0n, 7n));
   });
 
   test("a point whose x exceeds the order is refused, as it is and reduced", () => {
-    const x = CURVE.Fp.ORDER - 3n;
+    const x = p - 3n;
     for (const r of [x, x - n]) assert.ok(!verifies(keyOf(pointAt(x, 0n), 7n), r, 0n, 7n));
   });
 

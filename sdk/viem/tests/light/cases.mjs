@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { test } from "node:test";
-import { invert } from "@noble/curves/abstract/modular";
-import { secp256k1 } from "@noble/curves/secp256k1";
+import { invert } from "@noble/curves/abstract/modular.js";
+import { secp256k1 } from "@noble/curves/secp256k1.js";
 import { getTokenMetadata, verifiedTransport } from "@tandem/viem";
 import * as viem from "viem";
 import { MODULUS } from "../../src/light/poseidon2-tables.js";
@@ -326,7 +326,7 @@ for (const size of [1, 256])
   );
 
 scenario("a signature counts only in the form that L1 takes", async (chain, client) => {
-  const { n } = secp256k1.CURVE,
+  const { n } = secp256k1.Point.CURVE(),
     top = 1n << 255n;
   const changes = [
     (r, vs) => [r, vs ^ top],
@@ -348,13 +348,13 @@ scenario("a signature counts only in the form that L1 takes", async (chain, clie
 });
 
 scenario("two false signatures whose errors cancel in a sum are refused", async (chain, client) => {
-  const { n } = secp256k1.CURVE;
+  const { n } = secp256k1.Point.CURVE();
   chain.hooks[CERTIFICATE] = (certificate) => {
     const digest = BigInt(mock.digestOf(certificate, chain.l1.domain));
     // Each has the point of one nonce, and the s of the next or the previous one.
     for (const [signer, error] of [1n, -1n].entries()) {
       for (let nonce = 2n, s = n; s > n / 2n; nonce++) {
-        const { x, y } = secp256k1.ProjectivePoint.BASE.multiply(nonce);
+        const { x, y } = secp256k1.Point.BASE.multiply(nonce);
         s = ((digest + x * BigInt(A.members[signer].secret)) * invert(nonce + error, n)) % n;
         const parts = [x, s | ((y & 1n) << 255n)];
         certificate.signatures[signer].signature = concat(parts.map((part) => toHex(part, { size: 32 })));

@@ -1,6 +1,6 @@
 // The mock node's blocks, transactions and receipts, by executor/ethereum.h. They share only the trie with the client;
 // node.mjs compares them with a real node's.
-import { secp256k1 } from "@noble/curves/secp256k1";
+import { secp256k1 } from "@noble/curves/secp256k1.js";
 import { concat, getCreateAddress, keccak256, pad, toBytes, toHex, toRlp } from "viem";
 import { privateKeyToAddress } from "viem/accounts";
 import { listRoot } from "../../src/light/trie.js";
@@ -28,11 +28,16 @@ const rlpOf = (object, names) =>
 const typed = (type, list) => concat([type === "0x0" ? "0x" : pad(type, { size: 1 }), toRlp(list)]);
 const encode = (tx) => typed(tx.type, rlpOf(tx, PAYLOADS[tx.type] + (tx.type === "0x7e" ? "" : " v r s")));
 
+export function signDigest(digest, secret) {
+  const bytes = secp256k1.sign(toBytes(digest), toBytes(secret), { prehash: false, format: "recovered" });
+  return secp256k1.Signature.fromBytes(bytes, "recovered");
+}
+
 /** `tx` has the members of JSON-RPC that its type encodes. A legacy one may have a `chainId`. */
 export function signTransaction(tx, secret) {
   const isProtectedLegacy = tx.type === "0x0" && tx.chainId,
     payload = rlpOf(tx, PAYLOADS[tx.type] + (isProtectedLegacy ? " chainId none none" : "")),
-    { r, s, recovery } = secp256k1.sign(keccak256(typed(tx.type, payload)).slice(2), secret.slice(2));
+    { r, s, recovery } = signDigest(keccak256(typed(tx.type, payload)), secret);
   const v = BigInt(recovery) + (isProtectedLegacy ? 35n + 2n * BigInt(tx.chainId) : tx.type === "0x0" ? 27n : 0n),
     signed = { ...tx, from: privateKeyToAddress(secret).toLowerCase(), v: toHex(v), r: toHex(r), s: toHex(s) };
   return { ...signed, hash: keccak256(encode(signed)), ...(tx.type !== "0x0" && { yParity: signed.v }) };

@@ -1,12 +1,12 @@
 // A chain's contracts on L1 and its node, in memory. They follow the specifications, and share only Poseidon2 with the
 // client; node.mjs compares that with a real node.
-import { secp256k1 } from "@noble/curves/secp256k1";
+import { secp256k1 } from "@noble/curves/secp256k1.js";
 import { bridgeAbi, chainAbi, registryAbi, verifiedTransport } from "@tandem/viem";
 import * as viem from "viem";
 import { publicKeyToAddress } from "viem/accounts";
 import { MODULUS } from "../../src/light/poseidon2-tables.js";
 import { compress, hash } from "../../src/light/poseidon2.js";
-import { seal } from "./ledger.mjs";
+import { seal, signDigest } from "./ledger.mjs";
 
 const { concat, keccak256, pad, toHex, zeroHash } = viem;
 export const address = (number) => pad(toHex(number), { size: 20 });
@@ -43,7 +43,7 @@ export function validatorSet(members) {
 export function newSet(name, stakes = [1, 1, 1, 1]) {
   const keys = stakes.map((_, i) => {
     const secret = keccak256(toHex(`${name} ${i}`)),
-      point = secp256k1.ProjectivePoint.fromPrivateKey(secret.slice(2));
+      point = secp256k1.Point.BASE.multiply(BigInt(secret));
     return { secret, address: publicKeyToAddress(`0x${point.toHex(false)}`), key: `0x${point.toHex(true)}` };
   });
   keys.sort((a, b) => (BigInt(a.address) < BigInt(b.address) ? -1 : 1));
@@ -171,7 +171,7 @@ export function digestOf(fields, domain) {
 export function sign(fields, set, domain, signers = [...Array(Math.floor((2 * set.members.length) / 3) + 1).keys()]) {
   const digest = digestOf(fields, domain);
   const signatures = signers.map((signer) => {
-    const { r, s, recovery } = secp256k1.sign(digest.slice(2), set.members[signer].secret.slice(2));
+    const { r, s, recovery } = signDigest(digest, set.members[signer].secret);
     return { signer: toHex(signer), signature: concat([be(r, 32), be((BigInt(recovery) << 255n) | s, 32)]) };
   });
   return { ...fields, signatures };
