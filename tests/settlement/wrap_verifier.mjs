@@ -1,10 +1,10 @@
 // Written from docs/internals/wrap.md alone, so that a mistake which prover and contract share does not pass here.
 // Usage: node wrap_verifier.mjs < cases.json, which prints one verdict for each {key, proof, statement}.
 import { json } from "node:stream/consumers";
-import { pippenger } from "@noble/curves/abstract/curve";
-import { bls12_381 as bls } from "@noble/curves/bls12-381";
-import { bytesToHex, bytesToNumberBE, concatBytes, hexToBytes, numberToBytesBE } from "@noble/curves/utils";
-import { keccak_256 } from "@noble/hashes/sha3";
+import { pippenger } from "@noble/curves/abstract/curve.js";
+import { bls12_381 as bls } from "@noble/curves/bls12-381.js";
+import { bytesToHex, bytesToNumberBE, concatBytes, hexToBytes, numberToBytesBE } from "@noble/curves/utils.js";
+import { keccak_256 } from "@noble/hashes/sha3.js";
 
 const { Fp, Fp2, Fp12, Fr } = bls.fields;
 const [G1, G2] = [bls.G1.Point, bls.G2.Point];
@@ -132,7 +132,7 @@ function verify(key, proof, statement) {
     ...[...witness.slice(0, 3), ...running].map((point, k) => [point, u * weights[k]]),
     [G1.BASE, -(horner([...values, t], v) + u * horner(shifted, v))],
   ];
-  const right = pippenger(G1, Fr, terms.map(([point]) => point), terms.map(([, scalar]) => Fr.create(scalar)));
+  const right = pippenger(G1, terms.map(([point]) => point), terms.map(([, scalar]) => Fr.create(scalar)));
   return pairingsCancel([W.add(nextW.multiplyUnsafe(u)), tauLines], [right.negate(), GENERATOR_LINES]);
 }
 

@@ -29,7 +29,7 @@ if (!folder) {
 const require = createRequire(resolve(modules, "index.js"));
 const v = require("viem");
 const { privateKeyToAddress } = require("viem/accounts");
-const { bn254 } = require("@noble/curves/bn254");
+const { bn254 } = require("@noble/curves/bn254.js");
 
 const ETH = 10n ** 18n;
 const NEVER = 2n ** 40n; // a deadline
@@ -132,7 +132,7 @@ function swap3(i) {
 }
 
 function pairing(pairs = 1) {
-  const [p, q] = [bn254.G1.ProjectivePoint.BASE.multiply(5n).toAffine(), bn254.G2.ProjectivePoint.BASE.multiply(7n).toAffine()];
+  const [p, q] = [bn254.G1.Point.BASE.multiply(5n).toAffine(), bn254.G2.Point.BASE.multiply(7n).toAffine()];
   const pair = v.concat([p.x, p.y, q.x.c1, q.x.c0, q.y.c1, q.y.c0].map((n) => word(n)));
   return tx({ to: word(8, 20), data: v.concat(times(pairs, () => pair)), gas: 16_000_000 });
 }
