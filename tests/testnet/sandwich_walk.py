@@ -80,7 +80,7 @@ class Walk:
         expect([self.envelopes(node)["lapsed"] for node in range(5)], [0] * 5, "lapsed envelopes")
 
     def sync(self):
-        self.net.stop("processes", FOLLOWER)
+        self.net.stop_nodes(FOLLOWER)
         shutil.rmtree(self.net.home(FOLLOWER) / "data")
         height, follower = self.net.height(), self.net.rpc(FOLLOWER)
         with self.net.start_node(FOLLOWER) as node:
