@@ -3,7 +3,8 @@
 # Go comes from conda-forge where the system's is missing or too old, as Debian 12's is.
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
-version=1.17.12
+# Released RPC answers are this release's, and later ones differ in traces and error messages.
+version=1.17.10
 go_minor=25
 tools=$PWD/build-tools
 PATH=$tools/go/bin:$PATH
