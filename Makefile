@@ -146,7 +146,7 @@ npm: ## forge, anvil, solc and a second EVM, as package-lock.json names them
 	@rm -f node_modules/.package-lock.json && tools/npm.sh "development tools" .
 
 npm-hardhat: ## Hardhat, as another local L1
-	@tools/hardhat.sh Hardhat
+	@tools/npm.sh Hardhat testnet/l1/hardhat
 
 npm-dapps:
 	@for folder in . tests/e2e tests/e2e/dapps; do tools/npm.sh "real workloads" $$folder; done
