@@ -82,10 +82,11 @@ static void flush(struct p2p_channel *c)
     while (c->failure == NULL && evbuffer_get_length(c->out) > 0) {
         size_t len = evbuffer_get_contiguous_space(c->out);
         ssize_t n = send(c->fd, evbuffer_pullup(c->out, (ssize_t)len), len, MSG_NOSIGNAL);
+        const int cause = n < 0 ? errno : EIO;
         if (n > 0)
             evbuffer_drain(c->out, (size_t)n);
-        else if (errno != EAGAIN && errno != EINTR)
-            fail(c, socket_failure(c, errno));
+        else if (cause != EAGAIN && cause != EINTR)
+            fail(c, socket_failure(c, cause));
         else if (event_add(c->write, NULL) != 0)
             fail(c, "no memory");
         else

@@ -131,6 +131,7 @@ int store_files_each(const struct store_files *f,
         struct stat st;
         if (strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0)
             continue;
+        /* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): dirfd cannot fail here */
         if (fstatat(dirfd(folder), d->d_name, &st, 0) != 0) {
             skipped = errno == ENOENT ? skipped : errno;
             continue;

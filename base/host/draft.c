@@ -97,6 +97,7 @@ int td_draft_begin(struct td_draft *d, const char *path)
             memcpy(d->path + parent_len + strlen(PATTERN), "/draft", sizeof "/draft");
             return 0;
         }
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Errno): it takes a failed mkdtemp for a success */
         if (errno != EAGAIN)
             break;
     }

@@ -131,8 +131,8 @@ static int store(const struct node_init *n, const char *path)
     bool good = td_file_begin_shared(&file, path, 0644) == 0;
     if (good) {
         char piece[1u << 16];
-        for (size_t len; from != NULL && (len = fread(piece, 1, sizeof piece, from)) > 0;)
-            fwrite(piece, 1, len, file.stream);
+        while (from != NULL && !feof(from) && !ferror(from))
+            fwrite(piece, 1, fread(piece, 1, sizeof piece, from), file.stream);
         good =
             from != NULL ? !ferror(from) : node_genesis_write(&n->given->genesis, file.stream) == 0;
         if (good)

@@ -305,6 +305,7 @@ struct td_addr verify_implementations(struct verifying *v, const struct td_addr 
     if (!td_addr_is_zero(proxy))
         search(&seen.history, proxy, v->at.head.number, on_implementation,
                &ABI_PROXY_UPGRADED_EVENT, NULL);
+    /* NOLINTNEXTLINE(clang-analyzer-core.StackAddressEscape): search clears its pointer */
     return seen.first;
 }
 

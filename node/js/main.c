@@ -78,6 +78,8 @@ static bool confine(rlim_t scale)
 /* Sends `from`, or if that is NULL fills `to`. */
 static void transfer(void *to, const void *from, size_t len)
 {
+    if (len > 0 && to == NULL && from == NULL)
+        _exit(1);
     for (size_t at = 0; at < len;) {
         const ssize_t moved = from != NULL ? write(STDIN_FILENO, (const char *)from + at, len - at)
                                            : read(STDIN_FILENO, (char *)to + at, len - at);

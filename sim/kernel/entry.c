@@ -31,7 +31,7 @@ __asm__(".text\n"
 void simk_trap_calls(void)
 {
     if (SYS(prctl, PR_SET_SYSCALL_USER_DISPATCH, PR_SYS_DISPATCH_ON, __ehdr_start,
-            __etext - __ehdr_start, 0) != 0)
+            (uintptr_t)__etext - (uintptr_t)__ehdr_start, 0) != 0)
         simk_stop(SIMK_UNAVAILABLE, "this kernel has no syscall user dispatch");
 }
 

@@ -87,6 +87,8 @@ static bool claim_processor(size_t processor, uint32_t sharers)
     (void)snprintf(name.sun_path + 1, sizeof name.sun_path - 1u, "tandem-sim-%zu-%u", processor,
                    sharers);
     const int lock = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (lock < 0)
+        return false;
     if (bind(lock, (const struct sockaddr *)&name, sizeof name) == 0)
         return true;
     close(lock);

@@ -36,10 +36,11 @@ bool simv_output_begin(void)
 
 bool simv_output_attach(void)
 {
-    for (int i = 0; i < (int)SIMV_OUTPUTS; i++)
-        if (dup2(open(PATHS[i] + sizeof SIMV_ROOT - 1u, O_WRONLY | O_APPEND), STDOUT_FILENO + i) <
-            0)
+    for (int i = 0; i < (int)SIMV_OUTPUTS; i++) {
+        const int file = open(PATHS[i] + sizeof SIMV_ROOT - 1u, O_WRONLY | O_APPEND);
+        if (file < 0 || dup2(file, STDOUT_FILENO + i) < 0)
             return false;
+    }
     return true;
 }
 

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/core/assert.h"
 #include "base/host/clock.h"
 
 int node_js_process_start(struct node_js_process *p, const char *program, uint64_t scale)
@@ -42,6 +43,7 @@ int node_js_process_start(struct node_js_process *p, const char *program, uint64
 static enum td_error transfer(const struct node_js_process *p, void *to, const void *from,
                               size_t len)
 {
+    TD_ASSERT(len == 0 || to != NULL || from != NULL);
     const struct td_clock clock = td_clock_system();
     struct pollfd ready = {.fd = p->socket, .events = from != NULL ? POLLOUT : POLLIN};
     for (size_t at = 0; at < len;) {
