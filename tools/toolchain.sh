@@ -28,7 +28,10 @@ mkdir -p "$folder/bin"
 for package in "${packages[@]}"; do
     prefix=$folder/${package%=*}
     rm -rf "$prefix"
-    micromamba create --yes --quiet --prefix "$prefix" --channel conda-forge "$package"
+    micromamba create --yes --quiet --prefix "$prefix" --channel conda-forge "$package" || {
+        echo "toolchain: micromamba could not install $package from conda-forge; check the network and its certificates" >&2
+        exit 69
+    }
     # Only these go on PATH: a prefix also has its own openssl, sqlite3 and linker.
     case $package in
         python*) ln -sf "$prefix/bin/python3" "$folder/bin" ;;

@@ -17,7 +17,7 @@ import unittest
 
 from tests.lib.counted import run_counted, say, skip_unless
 from tests.lib.paths import ROOT, scratch
-from tests.packaging.roots import PATIENCE_S, bare_root, inside
+from tests.packaging.roots import CERTIFICATES, PATIENCE_S, bare_root, inside
 from tools.lib.abi import ETHER
 from tools.lib.process import Process, run
 from tools.lib.rpc import Client, page
@@ -105,6 +105,10 @@ class DistJob(unittest.TestCase):
         program = "buildah", "--root", self.dir / "store", "--runroot", self.dir / "run", "--storage-driver", "vfs"
         base = buildah("from", "scratch")
         buildah("add", base, bare_root("bookworm"), "/")
+        # It reaches registries as this machine does.
+        buildah("add", base, CERTIFICATES, "/etc/host-certificates.crt")
+        for name in ("NODE_EXTRA_CA_CERTS", "MAMBA_SSL_VERIFY", "SSL_CERT_FILE"):
+            buildah("config", "--env", f"{name}=/etc/host-certificates.crt", base)
         buildah("commit", "--rm", base, "localhost/base")
         # This machine's micromamba stands in for the image that has it.
         (self.dir / "micromamba/bin").mkdir(parents=True)

@@ -28,7 +28,6 @@ PACKAGE = pathlib.Path(sys.argv[1]).resolve()
 MOCK = ["--prover", "mock"] * ("--no-proof" in sys.argv)
 PARTS = [word for word in sys.argv[2:] if word != "--no-proof"] or ["package", "source"]
 PATIENCE_S = 3600
-CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt"
 
 
 def transactions_end(rpc):
@@ -68,7 +67,7 @@ class InstalledJob(unittest.TestCase):
         inside = [*roots.inside(root), "DEBIAN_FRONTEND=noninteractive"]
         # It reaches registries as this machine does.
         shutil.copy("/etc/hosts", root / "etc/hosts")
-        shutil.copy(CERTIFICATES, root / "etc/host-certificates.crt")
+        shutil.copy(roots.CERTIFICATES, root / "etc/host-certificates.crt")
         network = ["NODE_EXTRA_CA_CERTS=/etc/host-certificates.crt",
                    "npm_config_registry=" + run("npm", "config", "get", "registry").stdout.strip(),
                    *(f"{name}={value}" for name, value in os.environ.items() if name.lower().endswith("_proxy"))]

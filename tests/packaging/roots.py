@@ -7,6 +7,7 @@ from tools.lib.process import run
 
 # They are made once, and no test changes them.
 ROOTS = pathlib.Path(os.environ.get("ROOTS") or ROOT / "build/roots").absolute()
+CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt"
 PATIENCE_S = 3600
 # Whatever is mounted in a root is so in a namespace of that command alone.
 PRIVATE = "unshare", "--mount"
