@@ -212,13 +212,16 @@ Test(shell_version_4, a_snapshot_s_follower_has_the_same_hashes)
     cr_assert_eq(shell_bed_transfer(&bed, 0, 0, 0, &tx), NODE_MEMPOOL_OK);
     SHELL_BED_UNTIL(&bed, 60, bed.node[1].shell->stats.txs_executed == 1);
     pass_blocks(1, 4);
-    pass_blocks(0, 1);
+    /* The follower may execute a block before the validator does. */
+    const uint64_t last = shell_bed_head(&bed, 1);
+    SHELL_BED_UNTIL(&bed, 120, shell_bed_head(&bed, 0) > last);
     const struct node_block head = block_at(0, height);
     cr_expect(store_chain_block_height(bed.node[1].shell->reader, &head.execution.hash, &found) ==
                   TD_OK &&
               found == height);
-    while (++height < shell_bed_head(&bed, 1)) {
+    while (++height < last) {
         const struct node_block ours = block_at(1, height), theirs = block_at(0, height);
+        cr_assert(ours.executed && theirs.executed);
         cr_expect_arr_eq(&ours.execution, &theirs.execution, sizeof ours.execution);
     }
     cr_expect_eq(bed.errors, 0);
