@@ -220,11 +220,15 @@ Test(process, is_known_by_its_start_too)
     cr_expect_not(testnet_alive(&none));
 }
 
-static pthread_t first_thread;
-
+/* It waits until the first thread is a zombie.  ASan refuses to join that one. */
 static void *outlive(void *unused)
 {
-    pthread_join(first_thread, NULL);
+    for (char state = 'R'; state != 'Z';) {
+        FILE *stat = fopen("/proc/self/stat", "r");
+        if (stat == NULL || fscanf(stat, "%*d (%*[^)]) %c", &state) != 1)
+            _exit(1);
+        fclose(stat);
+    }
     raise(SIGSTOP);
     return unused;
 }
@@ -236,7 +240,6 @@ Test(process, lives_until_its_last_thread_has_ended)
     const pid_t pid = fork();
     if (pid == 0) {
         pthread_t other;
-        first_thread = pthread_self();
         pthread_create(&other, NULL, outlive, NULL);
         pthread_exit(NULL);
     }
