@@ -137,7 +137,9 @@ FOR_EARLIER_RELEASES = [
     accepted("empty members and arguments", CALLS, "blobVersionedHashes ..", "missing blob hashes"),
     accepted("empty members and arguments", CALLS, "override: withdrawals", "not supported"),
     accepted("empty members and arguments", CALLS, "access list without keys", "storageKeys"),
-    accepted("a short slot", f"{CALLS}|eth_getStorageValues", "slot|state: short slot", "common.Hash"),
+    # A geth built with Go 1.27 does not name the type of a map's key.
+    accepted("a short slot", f"{CALLS}|eth_getStorageValues", "slot|state: short slot",
+             "common.Hash|hex string of odd length"),
     accepted("a call's `gas` or price of 0", CALLS, "gas '0x0'", "intrinsic gas too low"),
     accepted("a call's `gas` or price of 0", "eth_createAccessList", ANY, "must be non-zero"),
     accepted("`difficulty` in a simulation", SIMULATE, "override: difficulty", "not allowed"),
