@@ -6,6 +6,12 @@ folder=$1
 shift
 applied=$folder/.make-options
 
+# Meson remembers the compiler of a folder's first set-up.  That of a folder without C23 is too old.
+if [ -f "$folder/compile_commands.json" ] && ! grep -qF -- --std=c23 "$folder/compile_commands.json"; then
+    echo "$folder was set up with an older compiler: setting it up anew"
+    rm -rf "$folder"/{build.ninja,meson-info,meson-private} "$applied"
+fi
+
 changed=no
 for option in "$@"; do
     grep -qxF -- "$option" "$applied" 2>/dev/null || changed=yes
