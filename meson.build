@@ -19,6 +19,8 @@ add_project_arguments('-Wconversion', '-Wshadow', '-Wstrict-prototypes', '-Wmiss
 # A table's column is often the sum of two enums' values.
 add_project_arguments(compiler.get_id() == 'clang' ? ['-Wno-enum-enum-conversion'] : [], language: 'c')
 add_project_arguments('-pipe', language: 'c')
+# An initializer clears a whole union, as with clang and with the guest's compiler, and not only the member it names.
+add_project_arguments(compiler.get_id() == 'gcc' ? ['-fzero-init-padding-bits=unions'] : [], language: 'c')
 
 fs = import('fs')
 root = include_directories('.')

@@ -1,6 +1,6 @@
 # One executable per file; every test of base/core links base_core only.
-foreach unit : ['arena', 'assert', 'codec', 'eip712', 'error', 'field', 'hex', 'keccak_words', 'keccak_x86',
-    'poseidon2', 'rlp', 'rng', 'trie', 'types']
+foreach unit : ['arena', 'assert', 'codec', 'eip712', 'error', 'field', 'hex', 'initializers', 'keccak_words',
+    'keccak_x86', 'poseidon2', 'rlp', 'rng', 'trie', 'types']
   test('base_' + unit,
     executable('test_base_' + unit, 'test_' + unit + '.c', dependencies: [base_core, criterion]),
     suite: ['unit', 'base'], env: test_env, timeout: 60)
