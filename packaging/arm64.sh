@@ -46,7 +46,9 @@ fetch_anvil() {
     rm "$archive"
 }
 
-if [ ! -f "$folder/cross.ini" ]; then
+# Also where release 0.4 has set the folder up for GCC, which Meson would remember.
+if ! grep -qs clang-22 "$folder/cross.ini"; then
+    rm -rf "$folder"/{build.ninja,meson-info,meson-private}
     fetch_libraries
     fetch_anvil
     cat >"$folder/cross.ini" <<EOF

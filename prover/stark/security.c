@@ -19,7 +19,6 @@ const char *prv_round_text(enum prv_round_kind round)
 void prv_claims_of(struct prv_claims *out, const struct prv_machine *machine,
                    const struct prv_set *set)
 {
-    /* Not by fmax: gcc 12 for aarch64 crashes when it vectorizes that. */
     uint32_t longest = 0;
     *out = (struct prv_claims){.rows = ldexp(1, set->log_rows_max)};
     for (uint32_t c = 0; c < machine->chip_count; c++) {
