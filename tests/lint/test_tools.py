@@ -222,26 +222,57 @@ class WholeCheck(unittest.TestCase):
         self.assertRegex(lines[-2], r"^tools \d+ s, test [1-9]\d* s, ci-rows \d+ s; \d+ s in all$")
 
 
-class Toolchain(unittest.TestCase):
-    """A copy of tools/toolchain.sh, on a PATH whose programs print the versions that the test gives them."""
-    NEW = {"gcc": "16.1.0", "python3": "Python 3.15.0", "node": "v26.0.0"}
+class OwnPath(unittest.TestCase):
+    """A PATH of one folder, `bin`, with the machine's programs in REAL and the test's scripts."""
+    REAL = ()
 
     def setUp(self):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
-        for folder in ("bin", "tools"):
-            (self.root / folder).mkdir()
-        shutil.copy(TOOLS / "toolchain.sh", self.root / "tools")
-        for name in ("bash", "grep", "head", "sort", "uname", "sed", "mkdir", "rm", "ln", "chmod"):
-            (self.root / "bin" / name).symlink_to(shutil.which(name))
+        self.bin = self.root / "bin"
+        self.bin.mkdir()
+        for name in self.REAL:
+            (self.bin / name).symlink_to(shutil.which(name))
 
     def script(self, name, text):
-        (self.root / "bin" / name).write_text(f"#!{shutil.which('bash')}\n{text}\n")
-        (self.root / "bin" / name).chmod(0o755)
+        (self.bin / name).write_text(f"#!{shutil.which('bash')}\n{text}\n")
+        (self.bin / name).chmod(0o755)
+
+
+class Configure(OwnPath):
+    REAL = ("bash", "grep", "rm", "cat")
+
+    def calls_of_meson(self, command):
+        """In a folder that is set up with the same options, and compiles with this command."""
+        (folder := self.root / "build").mkdir()
+        (folder / "build.ninja").touch()
+        (folder / ".make-options").write_text("-Dtests=enabled\n")
+        (folder / "compile_commands.json").write_text(f'[{{"command": "{command}"}}]')
+        self.script("meson", 'echo "meson $1 $3"')
+        done = subprocess.run([TOOLS / "configure.sh", folder, "-Dtests=enabled"], env={"PATH": str(self.bin)},
+                              capture_output=True, text=True, check=True)
+        return [line for line in done.stdout.splitlines() if line.startswith("meson")]
+
+    def test_a_folder_of_an_older_compiler_is_set_up_anew(self):
+        self.assertEqual(self.calls_of_meson("cc -std=c17"), ["meson setup -Dtests=enabled"])
+
+    def test_a_current_folder_stays(self):
+        self.assertEqual(self.calls_of_meson("cc --std=c23"), [])
+
+
+class Toolchain(OwnPath):
+    """A copy of tools/toolchain.sh, on a PATH whose programs print the versions that the test gives them."""
+    NEW = {"gcc": "16.1.0", "python3": "Python 3.15.0", "node": "v26.0.0"}
+    REAL = ("bash", "grep", "head", "sort", "uname", "sed", "mkdir", "rm", "ln", "chmod")
+
+    def setUp(self):
+        super().setUp()
+        (self.root / "tools").mkdir()
+        shutil.copy(TOOLS / "toolchain.sh", self.root / "tools")
 
     def check(self, **versions):
         for name, version in (self.NEW | versions).items():
             self.script(name, f"echo {version}")
-        return subprocess.run([self.root / "tools/toolchain.sh"], env={"PATH": str(self.root / "bin")},
+        return subprocess.run([self.root / "tools/toolchain.sh"], env={"PATH": str(self.bin)},
                               capture_output=True, text=True, check=False)
 
     def test_new_tools_need_nothing(self):
@@ -263,18 +294,9 @@ class Toolchain(unittest.TestCase):
         self.assertEqual((self.root / "calls").read_text(), "nodejs=26\n")
 
 
-class Deps(unittest.TestCase):
+class Deps(OwnPath):
     """tools/deps.sh on a PATH that holds only what the test puts there."""
-
-    def setUp(self):
-        self.bin = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.bin)
-        for name in ("bash", "tr", "grep", "mktemp", "rm", "env", "cat"):
-            (self.bin / name).symlink_to(shutil.which(name))
-
-    def script(self, name, text):
-        (self.bin / name).write_text(f"#!{shutil.which('bash')}\n{text}\n")
-        (self.bin / name).chmod(0o755)
+    REAL = ("bash", "tr", "grep", "mktemp", "rm", "env", "cat")
 
     def deps(self, *arguments):
         return subprocess.run([shutil.which("bash"), str(TOOLS / "deps.sh"), *arguments],
