@@ -59,7 +59,9 @@ class SnapshotL1(unittest.TestCase):
         wait_for("the head", lambda: self.net.head(JOINER) > deposited + 2 * EVERY)
         first = int(re.findall(r"fetching state .*h=(\d+)", (self.dir / f"n{JOINER}/log").read_text())[-1])
         self.assertGreater(first, deposited)
-        self.assertEqual(min(int(file.name) for file in (data / "l1/blocks").glob("0*[0-9]")), first + 1)
+        # The head may still be the snapshot's own block, which has no file.
+        files = wait_for("a block's file", lambda: list((data / "l1/blocks").glob("0*[0-9]")))
+        self.assertEqual(min(int(file.name) for file in files), first + 1)
 
         validator(self.net, JOINER, "join", "--stake", ETHER)
         wait_for("it signs", lambda: mode(self.net, JOINER) == "active")
