@@ -288,7 +288,14 @@ static void serve(uint32_t i, const char *path, uint64_t as)
     }
 }
 
-/* A chain of one validator at 110 or above, which serves its first snapshot as the newest. */
+/* Whether the node has so many blocks that a new one would look for a snapshot. */
+static bool is_far_ahead(uint32_t node)
+{
+    return shell_bed_head(&bed, node) >= 2u * bed.snapshot_blocks + 14u;
+}
+
+/* A chain of one validator, far ahead, which serves its first snapshot as the newest.  That is of
+ * a later batch on a busy machine, so the blocks that a snapshot must save follow from it. */
 static uint64_t old_state(uint64_t as)
 {
     shell_bed_init_as(
@@ -298,7 +305,8 @@ static uint64_t old_state(uint64_t as)
     shell_bed_start(&bed, 0);
     bed.node[0].shell->snapshots->blocks = UINT64_MAX;
     uint64_t height = snapshot_bed_make(&bed, 0, 32, file);
-    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 0) >= 110);
+    bed.snapshot_blocks = height + 16u;
+    SHELL_BED_UNTIL(&bed, 60, is_far_ahead(0));
     serve(0, file, as);
     return height;
 }
@@ -309,7 +317,7 @@ Test(snapshot, an_old_state_does_not_pass_for_a_new_one, .fini = tear_down)
     (void)old_state(UINT64_C(1) << 40);
     shell_bed_start(&bed, 3);
     struct node_shell *s = bed.node[3].shell;
-    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 3) >= 110 || node_shell_exit_code(s) != 0);
+    SHELL_BED_UNTIL(&bed, 60, is_far_ahead(3) || node_shell_exit_code(s) != 0);
     cr_expect_eq(node_shell_exit_code(s), 0, "blocks come, one by one");
     cr_expect_eq(bed.errors, 0);
 }
@@ -387,14 +395,12 @@ Test(snapshot, a_made_up_contract_gets_no_honest_peer_blamed, .fini = tear_down)
 Test(snapshot, a_fetched_state_that_saves_nothing_is_left, .fini = tear_down)
 {
     char command[2 * PATH_MAX + 64];
-    uint64_t height = old_state(1);
+    (void)old_state(1);
     snprintf(command, sizeof command, "cp %s %.200s.snapshot-fetched", file, bed.node[3].database);
     cr_assert_eq(system(command), 0);
-    cr_assert_lt(height, 50);
-    bed.snapshot_blocks = 50;
     shell_bed_start(&bed, 3);
     struct node_shell *s = bed.node[3].shell;
-    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 3) >= 110 || node_shell_exit_code(s) != 0);
+    SHELL_BED_UNTIL(&bed, 60, is_far_ahead(3) || node_shell_exit_code(s) != 0);
     cr_expect_eq(node_shell_exit_code(s), 0);
     cr_expect(s->snapshots->fetch.resumed);
 }
