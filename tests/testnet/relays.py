@@ -2,6 +2,7 @@
 """Validators run behind two HAProxy relays each, configured as docs/operate/peers.md says. Their names are in an
 /etc/hosts of this test's own namespaces, where only the loopback interface exists.
 Usage: relays.py TANDEM"""
+import itertools
 import json
 import re
 import signal
@@ -21,6 +22,7 @@ MANUAL = (ROOT / "docs/operate/peers.md").read_text().split("## Behind relays")[
 OPTIONS, HAPROXY = re.findall(r"```\w+\n(.*?)```", MANUAL, re.S)[:2]
 VALIDATORS, STRANGER, PORT = range(4), 4, 30645
 BANNED, INNOCENT = "127.3.0.1", "127.3.0.2"
+STEADY_MS = 10_000  # The end of a younger connection counts as one more failed attempt, and lengthens the backoff.
 
 
 def public(node, relay):
@@ -29,6 +31,10 @@ def public(node, relay):
 
 def private(node, relay):
     return f"127.2.{node}.{relay + 1}"
+
+
+def most_added(before, after):
+    return max(now - then for then, now in zip(before, after))
 
 
 class Relays(unittest.TestCase):
@@ -66,8 +72,10 @@ class Relays(unittest.TestCase):
         for node in VALIDATORS:
             self.start_validator(node)
         wait_for("all listen", lambda: all(map(self.net.node_status, VALIDATORS)))
-        self.relays = {(node, relay): self.start_relay(node, relay) for node in VALIDATORS for relay in (0, 1)}
-        self.await_blocks()
+        self.first_relays = [self.start_relay(node, 0) for node in VALIDATORS]
+        self.await_blocks()  # before the second relays run, so that all connections go through the first
+        for node in VALIDATORS:
+            self.start_relay(node, 1)
 
     def peers(self, node):
         return self.net.node_status(node).get("peers", [])
@@ -87,15 +95,28 @@ class Relays(unittest.TestCase):
     def lost_rounds(self):
         return [self.net.node_status(node)["rounds_by_timeout"] for node in VALIDATORS]
 
-    def test_killing_a_relay_loses_at_most_one_round(self):
+    def skipped_rounds(self):
+        return [int(re.search(r"^tandem_rounds_skipped_total (\d+)", self.net.page("/metrics", node)[1], re.M)[1])
+                for node in VALIDATORS]
+
+    def interruptions(self):
+        """Counts the blocks that came after failed rounds. Each epoch begins with round 1."""
+        rounds = map(int, re.findall(r"block final .* round=(\d+)", self.net.log()))
+        return sum(now not in (then + 1, 1) for then, now in itertools.pairwise(rounds))
+
+    def test_killing_a_relay_loses_at_most_one_leader_s_turn(self):
+        """A leader can have several rounds in a row. They are skipped together, which takes no timer."""
         self.make(len(VALIDATORS))
         self.start_all()
         downs = self.count("peer down")
-        for node in VALIDATORS:  # Peers try a name's first address first.
-            before = self.lost_rounds()
-            self.relays[node, 0].stop(signal.SIGKILL)
+        for relay in self.first_relays:
+            wait_for("steady connections",
+                     lambda: all(peer["up_ms"] >= STEADY_MS for one in VALIDATORS for peer in self.peers(one)))
+            lost, skipped, interruptions = self.lost_rounds(), self.skipped_rounds(), self.interruptions()
+            relay.stop(signal.SIGKILL)
             self.await_blocks()
-            self.assertLessEqual(max(now - then for now, then in zip(self.lost_rounds(), before)), 1)
+            self.assertLessEqual(self.interruptions() - interruptions, 1)
+            self.assertLessEqual(most_added(lost, self.lost_rounds()) - most_added(skipped, self.skipped_rounds()), 1)
         self.assertGreater(self.count("peer down"), downs)
         self.assertEqual(self.count("T2014") + self.count("T2015"), 0)
 
