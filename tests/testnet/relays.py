@@ -2,8 +2,8 @@
 """Validators run behind two HAProxy relays each, configured as docs/operate/peers.md says. Their names are in an
 /etc/hosts of this test's own namespaces, where only the loopback interface exists.
 Usage: relays.py TANDEM"""
-import itertools
 import json
+import operator
 import re
 import signal
 import sys
@@ -31,10 +31,6 @@ def public(node, relay):
 
 def private(node, relay):
     return f"127.2.{node}.{relay + 1}"
-
-
-def most_added(before, after):
-    return max(now - then for then, now in zip(before, after))
 
 
 class Relays(unittest.TestCase):
@@ -92,31 +88,28 @@ class Relays(unittest.TestCase):
     def count(self, text):
         return sum(self.net.log(node).count(text) for node in VALIDATORS)
 
-    def lost_rounds(self):
-        return [self.net.node_status(node)["rounds_by_timeout"] for node in VALIDATORS]
+    def losses(self, node):
+        """Returns that node's counts of failed rounds, of skipped rounds and of its own missed turns."""
+        status = self.net.node_status(node)
+        skipped = re.search(r"^tandem_rounds_skipped_total (\d+)", self.net.page("/metrics", node)[1], re.M)[1]
+        return status["rounds_by_timeout"], int(skipped), status["duty"]["missed_slots"]
 
-    def skipped_rounds(self):
-        return [int(re.search(r"^tandem_rounds_skipped_total (\d+)", self.net.page("/metrics", node)[1], re.M)[1])
-                for node in VALIDATORS]
-
-    def interruptions(self):
-        """Counts the blocks that came after failed rounds. Each epoch begins with round 1."""
-        rounds = map(int, re.findall(r"block final .* round=(\d+)", self.net.log()))
-        return sum(now not in (then + 1, 1) for then, now in itertools.pairwise(rounds))
-
-    def test_killing_a_relay_loses_at_most_one_leader_s_turn(self):
-        """A leader can have several rounds in a row. They are skipped together, which takes no timer."""
+    def test_killing_a_relay_costs_one_timer_at_most_and_no_other_validator_a_turn(self):
+        """Until its peers are back, each turn of the validator behind the relay is skipped, which takes no timer.
+        The leader table is shuffled, so chance decides how many turns those are."""
         self.make(len(VALIDATORS))
         self.start_all()
         downs = self.count("peer down")
-        for relay in self.first_relays:
+        for cut_off, relay in enumerate(self.first_relays):
             wait_for("steady connections",
                      lambda: all(peer["up_ms"] >= STEADY_MS for one in VALIDATORS for peer in self.peers(one)))
-            lost, skipped, interruptions = self.lost_rounds(), self.skipped_rounds(), self.interruptions()
+            before = {node: self.losses(node) for node in VALIDATORS if node != cut_off}
             relay.stop(signal.SIGKILL)
             self.await_blocks()
-            self.assertLessEqual(self.interruptions() - interruptions, 1)
-            self.assertLessEqual(most_added(lost, self.lost_rounds()) - most_added(skipped, self.skipped_rounds()), 1)
+            added = [map(operator.sub, self.losses(node), then) for node, then in before.items()]
+            failed, skipped, missed = zip(*added)
+            self.assertLessEqual(max(failed) - max(skipped), 1, "rounds that waited for a timer")
+            self.assertEqual(sum(missed), 0, "turns that the other validators missed")
         self.assertGreater(self.count("peer down"), downs)
         self.assertEqual(self.count("T2014") + self.count("T2015"), 0)
 
