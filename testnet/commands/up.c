@@ -310,6 +310,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "  --prover HOW         cuda, cpu or off; of n0, with the time that nodes leave.\n"
             "                       mock: L1 accepts batches without proofs, within seconds\n"
             "  --prover-memory GIB  its prover.mem_limit; less memory means more segments\n"
+            "  --prover.KEY VALUE   any other option of it, such as --prover.devices 1\n"
             "  --queue URL          its jobs on PostgreSQL, so that other machines can help\n"
             "  --base-port P        node i: HTTP P+10i, WS P+1+10i, ops P+1000+10i, p2p "
             "P+22000+10i.\n"

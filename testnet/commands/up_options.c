@@ -299,6 +299,7 @@ int up_choose(struct up *u)
 {
     struct testnet *t = &u->net;
     t->mock = u->prover != NULL && strcmp(u->prover, TESTNET_MOCK) == 0;
+    t->up_cli = &u->cli;
     int code = testnet_dir(t->dir, &u->cli, u->err, u->dir);
     if (code == NODE_EXIT_OK)
         code = testnet_inputs_read(&u->inputs, &u->cli, u->err);

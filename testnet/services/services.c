@@ -329,13 +329,24 @@ static int start_deploy(struct testnet *t, const char *program, bool bound)
     return failed;
 }
 
+static void add_prover_options(struct testnet_words *w, const struct testnet *t)
+{
+    static const char SECTION[] = "prover.";
+    const struct node_cli *cli = t->up_cli;
+    for (size_t i = 0; cli != NULL && i < cli->setting_count && w->count < TESTNET_WORDS_MAX; i++)
+        if (strncmp(cli->settings[i].name, SECTION, sizeof SECTION - 1u) == 0)
+            testnet_words_add(w, "--%s=%s", cli->settings[i].name, cli->settings[i].value);
+}
+
 int testnet_settle_start(struct testnet *t, uint32_t node, bool bound)
 {
     char program[NODE_PATH_BYTES];
     struct testnet_words w = {.count = 0};
-    const int result = testnet_node_command(program, &w, t, node, "settle") == 0
-                           ? start(t, testnet_settle_service(node), program, w.argv, bound)
-                           : -1;
+    int result = testnet_node_command(program, &w, t, node, "settle");
+    if (node == 0) /* it plans for the prover */
+        add_prover_options(&w, t);
+    if (result == 0)
+        result = start(t, testnet_settle_service(node), program, w.argv, bound);
     testnet_words_free(&w);
     return result;
 }
@@ -343,21 +354,22 @@ int testnet_settle_start(struct testnet *t, uint32_t node, bool bound)
 int testnet_prover_start(struct testnet *t, enum testnet_prover how, bool bound)
 {
     char program[NODE_PATH_BYTES], home[NODE_PATH_BYTES];
-    char *honest[] = {"tandem",
-                      "prover",
-                      "work",
-                      "--home",
-                      home,
-                      "--lease",
-                      t->faults ? FAULTS_LEASE : LEASE,
-                      how == TESTNET_PROVER_STARVED ? STARVED : NULL,
-                      NULL};
+    const char *const honest[] = {
+        "tandem", "prover", "work", "--home", home, "--lease", t->faults ? FAULTS_LEASE : LEASE};
     char *liar[] = {"tandem-byz", "bad-proof", "--home", home, NULL};
     const bool lies = how == TESTNET_PROVER_LIES;
+    struct testnet_words w = {.count = 0};
     testnet_path(home, t, 0, NULL);
-    return testnet_own_program(program, lies ? "-byz" : "") == 0
-               ? start(t, TESTNET_PROVER, program, lies ? liar : honest, bound)
-               : -1;
+    for (size_t i = 0; i < sizeof honest / sizeof honest[0]; i++)
+        testnet_words_add(&w, "%s", honest[i]);
+    add_prover_options(&w, t);
+    if (how == TESTNET_PROVER_STARVED)
+        testnet_words_add(&w, STARVED);
+    const int result = testnet_own_program(program, lies ? "-byz" : "") == 0
+                           ? start(t, TESTNET_PROVER, program, lies ? liar : w.argv, bound)
+                           : -1;
+    testnet_words_free(&w);
+    return result;
 }
 
 int testnet_deploy_start(struct testnet *t, bool bound)
