@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "chain/genesis/genesis.h"
+#include "cli/prover/check/check.h"
 #include "cli/prover/legacy/prover.h"
 #include "cli/prover/prover_bench.h"
 #include "cli/prover/subcommands.h"
@@ -44,6 +45,8 @@ static const char OPTIONS[] =
     "  --device N     prove on this GPU, whatever prover.mode and prover.devices say\n"
     "  --repeat N     bench: each proof N times more, prover.in_flight at once (GPU: 32, CPU: 0)\n"
     "  --gas-rate N   bench: say what N gas a second need (1000000)\n"
+    "  --scale X      check: the size of its workloads, and above 1 its time limits (1)\n"
+    "  --limit TIME   check: for each part, instead of that part's own limit\n"
     "  --out FILE     a new file for what is made\n"
     "  --name NAME    of a worker in the list of jobs (host and process)\n"
     "  --lease TIME   without a sign of life after which a worker loses its job (60s)\n"
@@ -52,10 +55,10 @@ static const char OPTIONS[] =
     "them\n"
     "  --prover.mem_limit BYTES  at most so much memory; a run is cut into segments that fit\n"
     "\n"
-    "Exit: 0 done; 1 the proof is not valid, or a set proves less than 128 bits; 64 usage; 66 no\n"
-    "such file or proof; 69 the job store does not answer; 73 FILE is there already; 74 input or\n"
-    "output failed; 78 not a guest image, or that of another program; 84 it cannot be proven "
-    "here.\n";
+    "Exit: 0 done; 1 the proof is not valid, a set proves less than 128 bits, or a part of the\n"
+    "check failed; 64 usage; 66 no such file or proof; 69 the job store does not answer; 73 FILE\n"
+    "is there already; 74 input or output failed; 78 not a guest image, or that of another\n"
+    "program; 84 it cannot be proven here.\n";
 
 /* ---- what people see */
 
@@ -578,6 +581,11 @@ static const struct command COMMANDS[] = {
      "[WITNESS WITNESS | [INPUT] [--elf IMAGE]] [--device N] [--repeat N] [--gas-rate N] [--json]",
      "prove two runs (by default blocks of 40 transfers), their leaves and a join, or one run of\n"
      "      any program; show where the time goes, and how many cores a gas rate needs"},
+    {"check", prover_check, 0, NODE_CLI_WORDS_MAX,
+     "[PART…] [--device N] [--scale X] [--limit TIME] [--out FILE] [--json]",
+     "test and measure a GPU in a few minutes, and write a report.  The parts are card,\n"
+     "      self-check, plain, proof, kernels, transfers, erc20, swaps, latency, profile and\n"
+     "      network; and, only if it is named, sanitizer"},
     {"final", prover_final, 1, 1, "WITNESS [--out FILE] [--wrap [--setup FILE]]",
      "prove a witness for L1: its segments, their aggregation and the final proof"},
     {"batch", batch, 1, NODE_CLI_WORDS_MAX, "WITNESS…",
@@ -653,7 +661,9 @@ static int dispatch(struct prover_command *c, const struct command *command, int
                                           {.name = "--setup", .value = &c->setup_name},
                                           {.name = "--device", .value = &c->device},
                                           {.name = "--repeat", .value = &c->repeat},
-                                          {.name = "--gas-rate", .value = &c->gas_rate}};
+                                          {.name = "--gas-rate", .value = &c->gas_rate},
+                                          {.name = "--scale", .value = &c->scale},
+                                          {.name = "--limit", .value = &c->limit}};
     if (usage == NULL)
         return NODE_EXIT_INTERNAL;
     snprintf(name, sizeof name, "prover %s", command->name);

@@ -8,7 +8,7 @@
 struct prover_command {
     struct node_cli cli;
     FILE *out, *err;
-    const char *elf_path, *guest, *set_name, *file, *threads, *repeat, *gas_rate;
+    const char *elf_path, *guest, *set_name, *file, *threads, *repeat, *gas_rate, *scale, *limit;
     const char *l1, *verifier, *sender;
     bool onchain, wrap;
     const char *setup_name;
