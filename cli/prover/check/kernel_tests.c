@@ -30,7 +30,7 @@ static bool run_tests(const struct check *k, struct check_words *w, const char *
     struct check_child child;
     check_word(w, "%s", program);
     check_word(w, "-j1");
-    check_word(w, "--filter=gpu_@(kernels|proofs)/*");
+    check_word(w, "--filter=gpu_@(kernels|proofs|check)/*");
     check_start(&child, k, w, what);
     while (!check_has_ended(&child))
         check_nap();
@@ -48,7 +48,7 @@ void check_kernel_tests(const struct check *k)
 {
     char program[NODE_PATH_BYTES];
     find_tests(program, k);
-    if (k->scale >= 1 && setenv("TD_GPU_LONG", "1", 1) != 0)
+    if (setenv("TD_GPU_LONG", "1", 1) != 0)
         check_fail(k, "out of memory");
     if (!run_tests(k, &(struct check_words){.count = 0}, program, "tests", "Failing: 0"))
         check_fail(k, "the kernels' tests do not pass");

@@ -14,6 +14,7 @@
 #include "chain/batch/runs.h"
 #include "cli/devtools/blockfile.h"
 #include "cli/prover/check/check_internal.h"
+#include "cli/prover/check/signer.h"
 #include "executor/rules.h"
 #include "home/assets.h"
 #include "home/image.h"
@@ -23,8 +24,7 @@
 #define TRIAL_TRANSACTIONS 60u /* whose units tell how many fit a run */
 #define BLOCK_MS 1000u
 #define FEE_CAP UINT64_C(1000000000)
-#define CALLS_BYTES ((size_t)64 << 20)
-#define ENTRY_BYTES 128u /* at most, beside its data */
+#define ARENA_BYTES ((size_t)64 << 20)
 /* For each transaction: its entry, and a leaf of the tree. */
 #define KEPT_BYTES 1024u
 
@@ -44,7 +44,7 @@ static const struct {
 
 struct call {
     struct exec_tx tx;
-    uint8_t *address; /* in tx.data; NULL: none */
+    size_t address_at; /* in tx.data; 0: nowhere */
 };
 
 struct calls {
@@ -52,21 +52,16 @@ struct calls {
     size_t count;
 };
 
-struct sender {
-    struct td_secp_key key;
-    struct td_addr address;
-    uint64_t nonce;
-};
-
 struct maker {
     const struct check *k;
     enum check_workload workload;
     struct node_ledger ledger;
+    struct check_signer signer;
     struct node_json j;
     json_t *file;
     struct calls calls;
-    struct sender senders[SENDERS]; /* secret keys from 1 on; the first deploys */
-    uint64_t made, gas;             /* in the runs so far */
+    struct check_sender senders[SENDERS]; /* secret keys from 1 on; the first deploys */
+    uint64_t made, gas;                   /* in the runs so far */
 };
 
 const char *check_workload_name(enum check_workload workload)
@@ -121,22 +116,19 @@ static struct calls calls_of(struct maker *m, const char *name)
         const uint64_t at = node_json_opt_u64(j, in, "addressAt", 0);
         if (at > tx->data.len || (at > 0 && tx->data.len - at < sizeof tx->to.b))
             node_json_fail(j, "addressAt", "beyond the data");
-        else if (at > 0) /* the bytes are this process's own, in the arena */
-            calls.all[i].address = (uint8_t *)tx->data.ptr + at;
+        calls.all[i].address_at = at;
     }
     demand(m, TD_OK);
     return calls;
 }
 
 /* Adds it to the next block, with a nonce `ahead` of the sender's. */
-static void add(struct maker *m, const struct call *call, const struct sender *from, uint64_t ahead,
-                const struct td_addr *address)
+static void add(struct maker *m, const struct call *call, const struct check_sender *from,
+                uint64_t ahead, const struct td_addr *address)
 {
     struct exec_tx tx = call->tx;
-    struct td_bytes entry;
-    if (call->address != NULL)
-        memcpy(call->address, address->b, sizeof address->b);
-    else if (tx.data.len == 0)
+    uint8_t *data;
+    if (tx.data.len == 0)
         tx.to = *address;
     tx.type = 2;
     tx.has_chain_id = true;
@@ -144,9 +136,9 @@ static void add(struct maker *m, const struct call *call, const struct sender *f
     tx.nonce = from->nonce + ahead;
     tx.fee_cap = exec_u256_of(FEE_CAP);
     tx.tip_cap = exec_u256_of(1);
-    demand(m, node_ledger_sign(&m->ledger, &tx, &from->key));
-    demand(m, node_ledger_encode(&m->ledger, &entry, &tx));
-    demand(m, node_ledger_add(&m->ledger, entry));
+    demand(m, check_signer_add(&m->signer, &data, &tx, from));
+    if (call->address_at > 0)
+        memcpy(data + call->address_at, address->b, sizeof address->b);
 }
 
 /* ---- blocks */
@@ -157,7 +149,7 @@ static uint32_t execute(struct maker *m)
     struct node_ledger *l = &m->ledger;
     struct bft_header h = {.epoch = l->cursor.epoch, .ts_ms = l->cursor.ts_ms + BLOCK_MS};
     bft_header_set_version(&h, exec_cursor_version(&l->cursor));
-    demand(m, node_ledger_execute(l, &h));
+    demand(m, check_signer_execute(&m->signer, &h));
     uint32_t count = 0;
     for (; count < l->payload_count && l->result.txs[count].verdict == EXEC_TX_OK; count++)
         if (!l->result.txs[count].receipt.success)
@@ -168,9 +160,10 @@ static uint32_t execute(struct maker *m)
 
 static void keep_whole_block(struct maker *m)
 {
+    demand(m, check_signer_sign(&m->signer));
     demand(m, execute(m) == m->ledger.payload_count ? TD_OK : TD_E_LIMIT);
     demand(m, node_ledger_keep(&m->ledger));
-    node_ledger_clear(&m->ledger);
+    check_signer_reset(&m->signer);
 }
 
 /* The deployer sets up, and gives each sender tokens, which that sender lets the router spend. */
@@ -178,12 +171,12 @@ static void deploy(struct maker *m, uint32_t senders)
 {
     const struct calls setup = calls_of(m, "setup"), grants = calls_of(m, "grants"),
                        approvals = calls_of(m, "approvals");
-    struct sender *deployer = &m->senders[0];
+    struct check_sender *deployer = &m->senders[0];
     for (size_t i = 0; i < setup.count; i++, deployer->nonce++) {
         add(m, &setup.all[i], deployer, 0, &deployer->address);
         keep_whole_block(m);
     }
-    for (struct sender *s = m->senders; s < m->senders + senders; s++) {
+    for (struct check_sender *s = m->senders; s < m->senders + senders; s++) {
         for (size_t i = 0; i < grants.count; i++, deployer->nonce++)
             add(m, &grants.all[i], deployer, 0, &s->address);
         for (size_t i = 0; i < approvals.count; i++, s->nonce++)
@@ -195,9 +188,9 @@ static void deploy(struct maker *m, uint32_t senders)
 /* Senders take turns.  A swap pays its sender, and everything else an account that is new. */
 static void fill(struct maker *m, uint32_t count)
 {
-    node_ledger_clear(&m->ledger);
+    check_signer_reset(&m->signer);
     for (uint64_t number = m->made; number < m->made + count; number++) {
-        const struct sender *from = &m->senders[number % SENDERS];
+        const struct check_sender *from = &m->senders[number % SENDERS];
         struct td_addr recipient = from->address;
         struct td_hash hash;
         td_keccak256(&hash, &number, sizeof number);
@@ -205,6 +198,7 @@ static void fill(struct maker *m, uint32_t count)
             memcpy(recipient.b, hash.b, sizeof recipient.b);
         add(m, &m->calls.all[number % m->calls.count], from, number / SENDERS, &recipient);
     }
+    demand(m, check_signer_sign(&m->signer));
 }
 
 static uint32_t fitting_a_run(struct maker *m, uint64_t wanted)
@@ -213,7 +207,8 @@ static uint32_t fitting_a_run(struct maker *m, uint64_t wanted)
     fill(m, tried);
     (void)execute(m);
     const uint64_t cells = node_runs_cells(EXEC_VERSION_MAX, tried, m->ledger.result.native_used);
-    const uint64_t by_bytes = TD_PAYLOAD_BYTES_MAX / (ENTRY_BYTES + m->calls.all[0].tx.data.len);
+    const uint64_t by_bytes =
+        TD_PAYLOAD_BYTES_MAX / (CHECK_ENTRY_BYTES + m->calls.all[0].tx.data.len);
     const uint64_t by_cells = NODE_RUN_CELLS * tried / cells;
     return (uint32_t)(by_cells < by_bytes ? by_cells : by_bytes);
 }
@@ -249,12 +244,8 @@ static json_t *funded_senders(struct maker *m)
     struct td_secp *secp = td_secp_new();
     demand(m, secp != NULL ? TD_OK : TD_E_NOMEM);
     for (uint32_t i = 0; i < SENDERS; i++) {
-        const uint8_t secret[32] = {[30] = (uint8_t)((i + 1u) >> 8), [31] = (uint8_t)(i + 1u)};
-        struct sender *s = &m->senders[i];
-        struct td_secp_pub pub;
-        demand(m, td_secp_key_init(secp, &s->key, secret));
-        td_secp_key_pub(secp, &pub, &s->key);
-        td_secp_pub_addr(secp, &s->address, &pub);
+        struct check_sender *s = &m->senders[i];
+        demand(m, check_sender_init(s, secp, i + 1u));
         json_t *address = node_json_hex(td_bytes_of(s->address.b, sizeof s->address.b));
         json_object_set_new(accounts, json_string_value(address),
                             json_pack("{ss ss ss s{}}", "nonce", "0x0", "balance",
@@ -278,6 +269,7 @@ static void begin_chain(struct maker *m, uint64_t transactions)
     limits.leaves += (uint32_t)transactions;
     limits.kept_bytes += KEPT_BYTES * transactions;
     demand(m, node_ledger_new(l, &limits));
+    demand(m, check_signer_init(&m->signer, l));
     demand(m, node_blockfile_genesis(&file, &m->j, l));
     while (exec_cursor_version(&l->cursor) < EXEC_VERSION_MAX)
         exec_cursor_upgrade(&l->cursor, &l->params);
@@ -302,12 +294,9 @@ void check_prepare(const struct check *k, enum check_workload workload)
     const uint64_t all = (scales ? check_scaled(k, size) : size) * (runs > 0 ? runs : 1u);
     struct call transfer = {.tx = {.gas_limit = 21000, .value = exec_u256_of(5)}};
     struct td_arena arena;
-    struct maker *m = calloc(1, sizeof *m);
-    if (m == NULL || td_mem_arena_new(&arena, CALLS_BYTES) != TD_OK)
+    struct maker maker = {.k = k, .workload = workload, .calls = {&transfer, 1}}, *m = &maker;
+    if (td_mem_arena_new(&arena, ARENA_BYTES) != TD_OK)
         check_fail(k, "out of memory");
-    m->k = k;
-    m->workload = workload;
-    m->calls = (struct calls){&transfer, 1};
     node_json_init(&m->j, &arena);
     if (WORKLOADS[workload].calls != NULL)
         read_calls(m, WORKLOADS[workload].calls);
@@ -320,6 +309,4 @@ void check_prepare(const struct check *k, enum check_workload workload)
         each = write_run(m, count, all - m->made < each ? (uint32_t)(all - m->made) : each);
     check_record(k, json_pack("{sI sI sI}", "runs", (json_int_t)count, "transactions",
                               (json_int_t)m->made, "gas", (json_int_t)m->gas));
-    node_ledger_free(&m->ledger);
-    free(m);
 }
