@@ -19,7 +19,7 @@ VECTORS ?= ../shared/vectors
 SEED ?= 1
 # The GPU of `make gpu`.
 DEVICE ?= 0
-# Of `make gpu` and `make gpu-emulated`: fast, plain, kernels, block, blocks, final, figures, forecast, sanitizer.
+# Of `make gpu` and `make gpu-emulated`: the parts of `tandem prover check`, which docs/operate/gpu-check.md lists.
 PARTS ?=
 # Options of the script behind a row, such as --no-proof or "--l1 geth".
 ARGS ?=
@@ -96,6 +96,13 @@ dist: deps-dist payload anvil ## a tarball for Linux with glibc 2.35 or later, i
 	@ninja -C $(BUILD) -j $(JOBS) portable
 	@python3 packaging/dist.py --build $(BUILD) $(if $(filter enabled,$(CUDA)),,--without-kernels)
 
+gpu-kit: deps-dist deps anvil ## what tests a GPU on a machine with nothing installed, in build/kit; under 32 MB
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@ninja -C $(BUILD) -j $(JOBS) network portable tests/prover/cuda/test_prover_cuda
+	@tools/predeploys.py $(BUILD)
+	@python3 -m tools.workloads $(BUILD)
+	@python3 packaging/dist.py --build $(BUILD) --gpu-kit
+
 dist-arm64: payload ## the same for arm64, cross-compiled and without kernels, in build-arm64/dist
 	@tools/deps.sh arm64
 	@JOBS=$(JOBS) packaging/arm64.sh build-arm64 -Dbuildtype=release -Dwerror=$(WERROR)
@@ -167,6 +174,7 @@ payload: docs package
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
 	@ninja -C $(BUILD) -j $(JOBS) payload
 	@tools/predeploys.py --required $(BUILD)
+	@python3 -m tools.workloads $(BUILD)
 
 test-build: deps
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
@@ -228,18 +236,17 @@ wrap-vectors:
 	@$(RUNNER) --build-only l1-wraps
 
 # Also where CI is set, since these need the plain kernels.
-release-check campaigns test-campaigns devices dist-job gpu gpu-emulated gpu-forecast machine-code: export GPU_CODE = all
+release-check campaigns test-campaigns devices dist-job gpu gpu-kit gpu-emulated machine-code: export GPU_CODE = all
 
 # One simulated network: seven validators, ten minutes.
 sim: build
 	$(BUILD)/tandem sim --seed $(SEED) --nodes 7 --minutes 10
 
 dist-job: deps-dist
-devices dist-job gpu gpu-emulated gpu-forecast machine-code: CUDA = enabled
-gpu: deps npm-dapps ## on a GPU (DEVICE=0): byte-equal proofs, compute-sanitizer, figures; into build/gpu-report.txt
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@ninja -C $(BUILD) -j $(JOBS) all tests/prover/cuda/forecast/gpu_record
-	@python3 tests/prover/cuda/campaign.py $(BUILD) $(or $(PARTS),fast plain kernels blocks final figures forecast sanitizer) --device $(DEVICE)
+devices dist-job gpu gpu-kit gpu-emulated machine-code: CUDA = enabled
+gpu: gpu-kit ## test and measure a GPU (DEVICE=0) with `tandem prover check`; into build/gpu-report.txt
+	@rm -f $(BUILD)/gpu-report.txt
+	@$(BUILD)/kit/tandem-gpu-kit/bin/tandem prover check $(PARTS) --device $(DEVICE) --out $(BUILD)/gpu-report.txt $(ARGS)
 
 bench: build ## figures of this machine; ARGS names some, such as prover-peers and node-table
 	@meson test -C $(BUILD) --benchmark --verbose --num-processes 1 $(ARGS)

@@ -40,7 +40,7 @@ nav:
       - operate/found.md
       - Modes: [start/modes.md, operate/sequencer.md, operate/validium.md, operate/volition.md, operate/pairing.md,
                 operate/tee.md]
-      - Provers: [operate/capacity.md, operate/proving.md, operate/gpu.md]
+      - Provers: [operate/capacity.md, operate/proving.md, operate/gpu.md, operate/gpu-check.md]
       - Services for users: [operate/explorer.md, operate/filler.md]
       - Govern and recover: [use/verify.md, use/governance.md, use/escape.md, operate/rebuild.md]
   - Reference:

@@ -17,6 +17,7 @@ PROGRAMS = ("tandem", "tandem-byz", "tandem-js")
 GUEST_IMAGES = ("tandem-guest.elf", "tandem-guest-0.3.elf", "tandem-guest-0.2.elf")
 SAMPLE_IMAGES = ("tandem-guest-soft.elf", "hello-guest.elf", "hello-guest-soft.elf")
 SIMULATOR = "libtandem-sim.so"  # built only for x86-64
+WORKLOADS = "workloads.json"  # of tools/workloads.py
 RELEASED = ROOT / "settlement/released"
 ANVIL = "@foundry-rs/anvil"
 MACHINE = {"x86_64": "amd64", "aarch64": "arm64"}.get(os.uname().machine)
@@ -134,31 +135,49 @@ def copies(folder: pathlib.Path, *patterns: str) -> dict[str, File]:
             for pattern in patterns for path in sorted(folder.glob(pattern)) if path.is_file()}
 
 
+def runtime(build: pathlib.Path) -> dict[str, dict[str, File]]:
+    """By folder, what the programs read when they run a local network or check a GPU, and its credits."""
+    return {
+        "lib/tandem": {name: built(build / name) for name in GUEST_IMAGES},
+        "share/tandem/contracts": released_contracts() | contracts(),
+        "share/tandem/contracts/released": copies(RELEASED, "*/*/*.json"),
+        "share/tandem": predeploys(build) | copies(build, WORKLOADS),
+        "share/doc": {"tandem/copyright": built(HERE / "debian/copyright")},
+    }
+
+
+def by_path(folders: dict[str, dict[str, File]]) -> dict[str, File]:
+    return {f"{folder}/{name}": file for folder, content in folders.items() for name, file in content.items()}
+
+
+def gpu_kit(build: pathlib.Path) -> dict[str, File]:
+    """All that `tandem prover check` needs beside programs and libraries, by path below the prefix."""
+    built(build / WORKLOADS)
+    return by_path(runtime(build)) | {"share/doc/tandem/LICENSE": built(ROOT / "LICENSE"),
+                                      "share/doc/tandem/gpu-check.md": built(ROOT / "docs/operate/gpu-check.md")}
+
+
 def files(build: pathlib.Path, prefix: str, manual: pathlib.Path) -> dict[str, File]:
     """By path below the prefix. Only the units name the prefix."""
     built(manual / "html/index.html")
     scenarios = copies(ROOT / "testnet/scenarios", "*.toml")
     folders = {
         "bin": {name: built(build / name, 0o755) for name in PROGRAMS},
-        "lib/tandem": {**{name: built(build / name) for name in GUEST_IMAGES},
-                       **copies(build / "executor/guest", *SAMPLE_IMAGES), **copies(build / "sim", SIMULATOR)},
+        "lib/tandem": copies(build / "executor/guest", *SAMPLE_IMAGES) | copies(build / "sim", SIMULATOR),
         "lib/systemd/system": units(prefix),
         "lib/sysusers.d": {"tandem.conf": built(HERE / "systemd/sysusers.conf")},
         "lib/tmpfiles.d": {"tandem.conf": built(HERE / "systemd/tmpfiles.conf")},
-        "share/tandem/contracts": released_contracts() | contracts(),
-        "share/tandem/contracts/released": copies(RELEASED, "*/*/*.json"),
-        "share/tandem": predeploys(build) | copies(build, "portal.html", "tandem-viem-*.tgz"),
+        "share/tandem": copies(build, "portal.html", "tandem-viem-*.tgz"),
         "share/tandem/anvil": anvil_pin(),
         "share/tandem/scenarios": scenarios,
         "share/tandem/sdk": kit(),
         "share/tandem/monitoring": copies(ROOT / "docs/monitoring", "*.yml", "*.json"),
-        "share/doc": {"tandem/copyright": built(HERE / "debian/copyright")},
         "share/doc/tandem": copies(ROOT, "README.md", "CHANGELOG.md", "LICENSE", "docs/**/*.md", "packaging/docker/*"),
         "share/doc/tandem/docs": copies(ROOT / "docs", "images/*.svg", "images/*.png") | copies(manual, "reference/*"),
         "share/doc/tandem/html": copies(manual / "html", "**/*"),
         "share": shell_help(build / "tandem", [name.removesuffix(".toml") for name in scenarios], prefix),
     }
-    return {f"{folder}/{name}": file for folder, content in folders.items() for name, file in content.items()}
+    return by_path(runtime(build)) | by_path(folders)
 
 
 def write(base: pathlib.Path, content: dict[str, File]) -> None:
