@@ -5,8 +5,9 @@ bare systems between runs.
 debian12, debian13   the tarball in BUILD/dist, on a system without compiler, Python or Node.js
 image                the Dockerfile's image of the packages in BUILD/deb, built and run by buildah
 source               the same image, built from a clone
+kit                  not that round trip, but `tandem prover check` from the kit in BUILD/kit, on a stand-in for the driver
 
-Usage: dist_job.py BUILD [debian12] [debian13] [image] [source]"""
+Usage: dist_job.py BUILD [debian12] [debian13] [image] [source] [kit]"""
 import json
 import os
 import pathlib
@@ -23,7 +24,7 @@ from tools.lib.process import Process, run
 from tools.lib.rpc import Client, page
 
 BUILD = pathlib.Path(sys.argv[1]).resolve()
-PARTS = sys.argv[2:] or ["debian12", "debian13", "image"]
+PARTS = sys.argv[2:] or ["debian12", "debian13", "image", "kit"]
 UP = "--prover", "mock", "--base-port", 0, "--json"
 NOBODY = 65534
 RECIPIENT = "0x" + "d1" * 20
@@ -87,6 +88,30 @@ class DistJob(unittest.TestCase):
     @unittest.skipUnless("debian13" in PARTS, "not asked for")
     def test_the_tarball_on_debian_13(self):
         self.tarball("trixie")
+
+    @unittest.skipUnless("kit" in PARTS, "not asked for")
+    def test_the_gpu_kit_on_debian_12(self) -> None:
+        """A whole proof would take minutes, so the card is too small for one. The parts that prove must get as far
+        as the first, which needs their workloads, the guests and, in the network, anvil and the contracts."""
+        root, opt, temporary = bare_root("bookworm"), self.dir / "opt", self.dir / "tmp"
+        for folder in (opt, opt / "driver", temporary):
+            folder.mkdir()
+            folder.chmod(0o755)
+        os.chown(temporary, NOBODY, NOBODY)
+        run("tar", "-xf", BUILD / "kit/tandem-gpu-kit.tar.xz", "-C", opt)
+        shutil.copy(BUILD / "tests/prover/cuda/libcuda.so.1", opt / "driver")
+        said = run(*inside(root, (opt, "/opt", "ro"), (temporary, "/tmp", "rw"), ("/dev/shm", "/dev/shm", "rw")),
+                   "setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups",
+                   "env", "-C", "/tmp", "HOME=/nowhere", "LD_LIBRARY_PATH=/opt/driver",
+                   "/opt/tandem-gpu-kit/bin/tandem", "prover", "check", "self-check", "kernels", "erc20", "swaps",
+                   "network", "--scale", "0.0001", "--limit", "30m", "--prover.device_memory=16MiB", "--json",
+                   "--out", "report", code=1, timeout=PATIENCE_S)
+        say(said.stderr)
+        parts = {part["part"]: part.get("why", "passed") for part in said.json()["parts"]}
+        for name in ("erc20", "swaps", "network"):
+            self.assertRegex(parts.pop(name), "the card did not do all the work: .*this proof needs")
+        self.assertEqual(parts, dict.fromkeys(["card", "self-check", "kernels"], "passed"))
+        self.assertEqual(os.listdir(temporary), ["report"])
 
     @unittest.skipUnless("image" in PARTS, "not asked for")
     def test_the_image_of_the_packages(self):

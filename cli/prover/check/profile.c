@@ -220,6 +220,7 @@ void check_profile(const struct check *k)
     struct prover_programs *programs;
     w->proves = w->config.has_device = true;
     w->config.device = k->device;
+    w->device_news = fopen("/dev/null", "we"); /* the report has named the card */
     if (prover_load(w) != NODE_EXIT_OK || prover_programs_open(w, &programs) != NODE_EXIT_OK)
         check_fail(k, "%s", w->chosen && !w->has_gpu ? w->gpu.text : "the guest cannot be loaded");
     w->prover.gpu_log = on_trouble;

@@ -209,8 +209,8 @@ static void record(const struct check *k, const struct rate *r)
 static void sustain(const struct check *k, enum check_workload workload, const char *noun)
 {
     struct rate r = {.runs = &k->runs[workload], .noun = noun};
-    check_say(k, "%" PRIu64 " %s, %.1f Mgas, in %" PRIu32 " runs", r.runs->transactions, noun,
-              (double)r.runs->gas / 1e6, r.runs->count);
+    check_say(k, "%" PRIu64 " %s, %.1f Mgas, in %" PRIu32 " run%s", r.runs->transactions, noun,
+              (double)r.runs->gas / 1e6, r.runs->count, r.runs->count > 1 ? "s" : "");
     measure(&r, k, workload);
     say(k, &r);
     record(k, &r);
