@@ -30,6 +30,7 @@ DEPLOYER = "0x7e5f4552091a69125d5dfcb7b8c2659029395bdf"  # of secret key 1
 FILLED_IN = "0x" + "a5" * 20  # stands for the address that the check puts there
 SETUP_GAS, TOKEN_GAS, SWAP_GAS = 16_000_000, 200_000, 1_000_000
 FEE, NEVER, ALL = 3000, 2**40, 2**256 - 1
+GRANT = 10**6 * ETHER  # of each token, for each sender
 SWAPS = 60  # after so many, both directions have had the same amounts
 
 type Call = dict[str, str]
@@ -68,7 +69,7 @@ def workloads(artifacts: dict[Source, str]) -> dict[str, list[Call]]:
                    (a, b, FEE, -ticks & ALL, ticks, 100 * ETHER, 100 * ETHER, 0, 0, DEPLOYER, NEVER))
               for ticks in (6000, 60, 120)]
     return {"setup": setup,
-            "grants": [call(token, TOKEN_GAS, "transfer(address,uint256)", FILLED_IN, 10**6 * ETHER) for token in (a, b)],
+            "grants": [call(token, TOKEN_GAS, "transfer(address,uint256)", FILLED_IN, GRANT) for token in (a, b)],
             "approvals": [call(token, TOKEN_GAS, "approve(address,uint256)", router, ALL) for token in (a, b)],
             "erc20": [call(a, TOKEN_GAS, "transfer(address,uint256)", FILLED_IN, 5)],
             "swaps": [swap(router, a, b, number) for number in range(SWAPS)]}

@@ -5,7 +5,7 @@ bare systems between runs.
 debian12, debian13   the tarball in BUILD/dist, on a system without compiler, Python or Node.js
 image                the Dockerfile's image of the packages in BUILD/deb, built and run by buildah
 source               the same image, built from a clone
-kit                  not that round trip, but `tandem prover check` from the kit in BUILD/kit, on a stand-in for the driver
+kit                  instead, `tandem prover check` from the kit in BUILD/kit, on a stand-in for the driver
 
 Usage: dist_job.py BUILD [debian12] [debian13] [image] [source] [kit]"""
 import json

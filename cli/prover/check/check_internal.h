@@ -85,7 +85,9 @@ struct check_child {
 
 __attribute__((format(printf, 2, 3))) void check_word(struct check_words *w, const char *format,
                                                       ...);
-/* Begins the line with this program, and then `command`, which blanks part into words. */
+/* Adds the words that blanks part. */
+void check_words_split(struct check_words *w, const char *text);
+/* Begins the line with this program, and then the words of `command`. */
 void check_words_tandem(struct check_words *w, const struct check *k, const char *command);
 /* Adds the options of section [prover] that the user has set, in whatever way. */
 void check_words_options(struct check_words *w, const struct check *k);

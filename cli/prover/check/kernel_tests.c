@@ -29,16 +29,18 @@ static bool run_tests(const struct check *k, struct check_words *w, const char *
     char line[CHECK_LINE_BYTES], found[CHECK_LINE_BYTES] = "";
     struct check_child child;
     check_word(w, "%s", program);
-    check_word(w, "-j1");
-    check_word(w, "--filter=gpu_@(kernels|proofs|check)/*");
+    check_words_split(w, "-j1 --filter gpu_@(kernels|proofs|check)/*");
     check_start(&child, k, w, what);
     while (!check_has_ended(&child))
         check_nap();
     if (child.status != 0) /* more than check_finish would show: the cause may be far up */
         check_say_tail(k, child.log, 100);
-    while (check_line(line, child.unread))
+    while (check_line(line, child.unread)) {
+        if (strstr(line, "Tested: 0 ") != NULL)
+            check_fail(k, "%s has none of the kernels' tests", program);
         if (strstr(line, expected) != NULL)
             memcpy(found, line, sizeof found);
+    }
     if (found[0] != '\0')
         check_say(k, "%s: %s", what, found);
     return child.status == 0 && found[0] != '\0';
@@ -79,9 +81,8 @@ void check_sanitizer(const struct check *k)
     for (size_t i = 0; i < sizeof TOOLS / sizeof TOOLS[0]; i++) {
         struct check_words w = {.count = 0};
         check_word(&w, "%s", sanitizer);
-        check_word(&w, "--tool=%s", TOOLS[i]);
-        check_word(&w, "--target-processes=all");
-        check_word(&w, "--error-exitcode=1");
+        check_words_split(&w, "--target-processes all --error-exitcode 1 --tool");
+        check_word(&w, "%s", TOOLS[i]);
         failed += !run_tests(k, &w, program, TOOLS[i], "SUMMARY: 0 ");
     }
     if (failed > 0)

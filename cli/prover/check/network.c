@@ -47,7 +47,7 @@ static json_t *watch(struct network *n)
     while (n->prover_log != NULL && check_line(line, n->prover_log))
         check_heed(n->k, line);
     if (check_has_ended(&n->up)) {
-        check_finish(n->k, &n->up, "`tandem testnet up`");
+        check_finish(n->k, &n->up, "the network");
         check_fail(n->k, "the network was stopped");
     }
     while ((text = check_whole_line(n->up.unread)) != NULL) {
@@ -85,7 +85,7 @@ static void start(struct network *n)
                     "chain", &chain) != 0 ||
         td_hex_decode_fixed(n->chain.b, sizeof n->chain.b, TD_HEX_PREFIXED, chain, strlen(chain)) !=
             TD_OK)
-        check_fail(k, "`tandem testnet up` names no chain on L1");
+        check_fail(k, "the network names no chain on L1");
     connect_to(&n->l1, k, l1);
     connect_to(&n->l2, k, l2);
     json_decref(description);
@@ -144,7 +144,7 @@ static json_t *load(struct network *n, uint64_t rate, uint64_t seconds)
     check_start(&sender, k, &w, "load");
     for (bool has_ended = false; !has_ended; look(n, true))
         has_ended = check_has_ended(&sender);
-    check_finish(k, &sender, "`tandem testnet load`");
+    check_finish(k, &sender, "the load");
     return json_loadf(sender.unread, 0, NULL);
 }
 

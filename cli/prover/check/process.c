@@ -31,17 +31,22 @@ void check_word(struct check_words *w, const char *format, ...)
     va_end(args);
 }
 
+void check_words_split(struct check_words *w, const char *text)
+{
+    while (*text != '\0') {
+        const size_t len = strcspn(text, " ");
+        check_word(w, "%.*s", (int)len, text);
+        text += len + strspn(text + len, " ");
+    }
+}
+
 void check_words_tandem(struct check_words *w, const struct check *k, const char *command)
 {
     char program[NODE_PATH_BYTES];
     if (!td_program_path(program, sizeof program, NULL))
         check_fail(k, "this program does not find itself; is /proc mounted?");
     check_word(w, "%s", program);
-    while (*command != '\0') {
-        const size_t len = strcspn(command, " ");
-        check_word(w, "%.*s", (int)len, command);
-        command += len + strspn(command + len, " ");
-    }
+    check_words_split(w, command);
 }
 
 /* Those that say where and what to prove are the check's own, and the others are all numbers. */
@@ -62,12 +67,12 @@ void check_words_options(struct check_words *w, const struct check *k)
 
 /* ---- children */
 
-[[noreturn]] static void become(const struct check *k, char *const *argv, int log)
+[[noreturn]] static void become(char *const *argv, int log)
 {
     const int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
     (void)signal(SIGPIPE, SIG_DFL);
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && dup2(nothing, STDIN_FILENO) >= 0 &&
-        dup2(log, STDOUT_FILENO) >= 0 && dup2(log, STDERR_FILENO) >= 0 && chdir(k->folder) == 0)
+        dup2(log, STDOUT_FILENO) >= 0 && dup2(log, STDERR_FILENO) >= 0)
         execv(argv[0], argv);
     dprintf(log, "cannot run %s: %s\n", argv[0], strerror(errno));
     _exit(127);
@@ -82,7 +87,7 @@ void check_start(struct check_child *out, const struct check *k, struct check_wo
     if (log >= 0 && (out->unread = fopen(out->log, "re")) != NULL)
         out->pid = fork();
     if (out->pid == 0)
-        become(k, w->argv, log);
+        become(w->argv, log);
     if (out->pid < 0)
         check_fail(k, "cannot start the %s: %s", name, strerror(errno));
     close(log);

@@ -24,7 +24,7 @@ static uint64_t add_jobs(const struct check_queue *q, const struct check *k, con
     check_queue_words(&w, q, k, "prover batch");
     check_word(&w, "%s", run);
     check_start(&planner, k, &w, "planner");
-    check_finish(k, &planner, "`tandem prover batch`");
+    check_finish(k, &planner, "the planner");
     struct store_job *jobs = check_queue_jobs(q, k, &count);
     const uint64_t final = jobs[count - 1u].id;
     free(jobs);
@@ -54,8 +54,8 @@ void check_proof(const struct check *k)
     check_word(&w, "%" PRIu64, final);
     check_word(&w, "--out=%s", by_card);
     check_start(&fetcher, k, &w, "fetcher");
-    check_finish(k, &fetcher, "`tandem prover get`");
-    check_finish(k, &cpu, "`tandem prover final` on the CPU");
+    check_finish(k, &fetcher, "fetching the proof");
+    check_finish(k, &cpu, "the proof on the CPU");
 
     const struct td_bytes expected = read_proof(k, by_cpu), got = read_proof(k, by_card);
     if (got.len != expected.len || memcmp(got.ptr, expected.ptr, got.len) != 0)

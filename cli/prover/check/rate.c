@@ -120,7 +120,7 @@ static void measure(struct rate *r, const struct check *k, enum check_workload w
         sample(r, &marks, k);
     }
     r->planned_s = check_seconds() - begun;
-    check_finish(k, &planner, "`tandem prover batch`");
+    check_finish(k, &planner, "the planner");
     struct store_job *jobs = check_queue_jobs(&q, k, &count);
     for (; !check_queue_is_done(&q, k, jobs[count - 1u].id); check_nap())
         sample(r, &marks, k);
