@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Build a release from this repository's history, outside the tree and once:  tools/old_release.sh 0.1|0.2|0.3|0.4 [LEVEL]
+# Build a release from this repository's history, outside the tree and once:  tools/old_release.sh 0.1|…|0.5 [LEVEL]
 # Prints the path of its binary.  LEVEL is that of optimization: 1 builds sooner than the release's own 3.
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
-declare -A commits=([0.1]=ebb0fcd [0.2]=d4194d9 [0.3]=a2f193cb [0.4]=245cc371)
+declare -A commits=([0.1]=ebb0fcd [0.2]=d4194d9 [0.3]=a2f193cb [0.4]=245cc371 [0.5]=9095b381)
 release=${1:-0.1}
 commit=${commits[$release]}
 folder=${XDG_CACHE_HOME:-$HOME/.cache}/tandem/$commit${2:+-O$2}

@@ -35,6 +35,9 @@ bench_interpreter = executable('bench_interpreter', 'interpreter.c', 'timing.c',
 bench_precompiles_peer = executable('bench_precompiles_peer', 'precompiles_peer.c', 'timing.c',
   dependencies: [executor, blst, version_dep, dependency('dl')])
 
+# host.py links its own copies; this one shows that it compiles.
+static_library('bench_pretend', 'pretend.c', dependencies: services_worker)
+
 executable('guest_profile', 'guest_profile.c', dependencies: [chain_batch, prover])
 if guest_images.has_key('tandem-guest')
   benchmark('prover-host', executable('bench_prover_host', 'prover_host.c',

@@ -248,7 +248,7 @@ def history(bench: Bench) -> None:
 
 
 def provers(bench: Bench) -> None:
-    """Planning; `make gpu-forecast` has the rest of a prover's host."""
+    """Planning; `make bench-host` has the rest of a prover's host."""
     run(sys.executable, "-m", "tests.bench.planning", bench.new, "--old", bench.old, "--runs", bench.size.runs,
         "--transfers", bench.size.run_transfers, "--rounds", 1, timeout=None, stdout=None)
 
