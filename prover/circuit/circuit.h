@@ -58,6 +58,8 @@ struct circuit {
     uint32_t result;                           /* of the last weighing row, for the next one */
     struct td_kb last[TD_P2_WIDTH];            /* what the last permutation ended in */
     uint32_t carried;                          /* digest that it is, for the next row to say */
+    bool defers;                               /* since circuit_hash_later */
+    uint32_t first_deferred;                   /* row */
     struct circuit_constant {
         uint32_t value, wire;
     } * constants; /* by hash; wire 0: free */
@@ -162,6 +164,12 @@ void circuit_climb(struct circuit *c, uint32_t side, const struct td_kb sibling[
 void circuit_join_right(struct circuit *c, uint32_t left, const struct td_kb value[TD_P2_DIGEST]);
 /* What the last row ended in is this digest; at most one until the next row. */
 void circuit_is_digest(struct circuit *c, uint32_t digest);
+
+/* The rows between these two calls are hashed by the second, in vector lanes. They are so many
+ * pieces of one length, each of which begins a sponge, draws nothing, and joins only the digest
+ * that it named last. Meanwhile c->last and the value of a join mean nothing. */
+void circuit_hash_later(struct circuit *c);
+void circuit_hash_now(struct circuit *c, uint32_t pieces);
 
 /* ---- tables */
 

@@ -1,7 +1,11 @@
 /* Rows of the hash table: each goes on from what the one before ended in. */
 #include "base/core/assert.h"
 #include "base/core/memory.h"
+#include "base/host/poseidon2_vector.h"
 #include "prover/circuit/circuit.h"
+
+#define LANES 64u /* pieces that are hashed at once */
+#define CACHE_LINE_BYTES 64u
 
 uint32_t circuit_digest(struct circuit *c)
 {
@@ -15,22 +19,79 @@ void circuit_is_digest(struct circuit *c, uint32_t digest)
     c->places[digest]++;
 }
 
-/* Permute row->state; the row before has left c->last. */
+static void set_before(struct circuit_hash *row, const struct td_kb last[TD_P2_WIDTH])
+{
+    memcpy(row->before, row->goes_on ? last + TD_P2_RATE : last, sizeof row->before);
+}
+
+/* Completes the row by what the one before ended in, and leaves its state in that place. */
+static void follow(const struct circuit *c, struct circuit_hash *row,
+                   struct td_kb last[TD_P2_WIDTH])
+{
+    set_before(row, last);
+    for (uint32_t i = TD_P2_RATE; i < TD_P2_WIDTH && row->goes_on; i++)
+        row->state[i] = td_kb_raw_add(row->state[i], last[i].v);
+    if (row->node)
+        memcpy(row->state + (c->values[row->side].c[0].v == 1 ? TD_P2_DIGEST : 0), last,
+               sizeof row->before);
+    memcpy(last, row->state, sizeof row->state);
+}
+
 static void push(struct circuit *c, struct circuit_hash *row)
 {
     /* A digest stands where a row that goes on has the capacity. */
     TD_ASSERT(c->carried == 0 || !row->goes_on);
-    const struct td_kb *before = row->goes_on ? c->last + TD_P2_RATE : c->last;
-    for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
-        row->before[i] = before[i].v;
-    for (uint32_t i = 0; i < TD_P2_WIDTH; i++)
-        c->last[i].v = row->state[i];
-    if (!c->blank)
+    if (!c->blank && !c->defers) {
+        follow(c, row, c->last);
         td_poseidon2_24(c->last);
+    }
     row->carried = c->carried;
     c->carried = 0;
     if (circuit_take_row(c, CIRCUIT_HASH))
         c->hashes[c->counts[CIRCUIT_HASH] - 1] = *row;
+}
+
+/* `count` <= LANES pieces of so many rows, from `first` on. */
+static void hash_pieces(struct circuit *c, struct circuit_hash *first, uint32_t rows,
+                        uint32_t count)
+{
+    struct td_kb last[LANES][TD_P2_WIDTH] = {};
+    uint32_t named[LANES][TD_P2_DIGEST] = {};
+    for (uint32_t i = 0; i < rows; i++) {
+        for (uint32_t k = 0; k < count; k++) {
+            struct circuit_hash *row = first + (size_t)k * rows + i;
+            for (size_t byte = 0; byte < sizeof *row; byte += CACHE_LINE_BYTES)
+                __builtin_prefetch((const uint8_t *)(row + 1) + byte, 1);
+            if (row->carried != 0)
+                memcpy(named[k], last[k], sizeof named[k]);
+            if (row->node && row->left != 0)
+                memcpy(row->state, named[k], sizeof named[k]);
+            follow(c, row, last[k]);
+        }
+        td_p2_permute_many(last, count);
+    }
+    for (uint32_t k = 0; k < count; k++) {
+        set_before(first + (size_t)k * rows, c->last);
+        memcpy(c->last, last[k], sizeof c->last);
+    }
+}
+
+void circuit_hash_later(struct circuit *c)
+{
+    c->defers = true;
+    c->first_deferred = c->counts[CIRCUIT_HASH];
+}
+
+void circuit_hash_now(struct circuit *c, uint32_t pieces)
+{
+    const uint32_t all = c->counts[CIRCUIT_HASH] - c->first_deferred, rows = all / pieces;
+    c->defers = false;
+    if (c->blank || c->error != TD_OK)
+        return;
+    TD_ASSERT(rows > 0 && rows * pieces == all);
+    for (uint32_t done = 0; done < pieces; done += LANES)
+        hash_pieces(c, c->hashes + c->first_deferred + (size_t)done * rows, rows,
+                    pieces - done < LANES ? pieces - done : LANES);
 }
 
 void circuit_absorb(struct circuit *c, const uint32_t in[CIRCUIT_SEATS], bool goes_on, uint32_t tag,
@@ -44,10 +105,8 @@ void circuit_absorb(struct circuit *c, const uint32_t in[CIRCUIT_SEATS], bool go
             row.state[PRV_EXT_DEGREE * i + k] = c->values[in[i]].c[k].v;
     }
     c->places[left] += left != 0;
-    for (uint32_t i = TD_P2_RATE; i < TD_P2_WIDTH && goes_on; i++)
-        row.state[i] = c->last[i].v;
-    row.state[TD_P2_RATE] = td_kb_raw_add(row.state[TD_P2_RATE], tag);
-    row.state[TD_P2_RATE + 1] = td_kb_raw_add(row.state[TD_P2_RATE + 1], length);
+    row.state[TD_P2_RATE] = tag;
+    row.state[TD_P2_RATE + 1] = length;
     push(c, &row);
 }
 
@@ -85,7 +144,7 @@ void circuit_squeeze(struct circuit *c, uint32_t out[TD_P2_DIGEST])
 uint32_t circuit_drawn(struct circuit *c)
 {
     uint32_t first = 0;
-    TD_ASSERT(c->counts[CIRCUIT_HASH] > 0);
+    TD_ASSERT(c->counts[CIRCUIT_HASH] > 0 && !c->defers);
     for (uint32_t i = 0; i < CIRCUIT_SEATS; i++) {
         struct prv_ext value;
         memcpy(value.c, c->last + PRV_EXT_DEGREE * i, sizeof value.c);
@@ -97,29 +156,24 @@ uint32_t circuit_drawn(struct circuit *c)
     return first;
 }
 
-static void push_node(struct circuit *c, struct circuit_hash *row, const struct td_kb *left,
-                      const struct td_kb *right)
+/* The other child is what the last row ended in. */
+static void push_node(struct circuit *c, struct circuit_hash *row, const struct td_kb *sibling)
 {
     row->node = true;
     c->places[row->side]++;
-    for (uint32_t i = 0; i < TD_P2_DIGEST; i++) {
-        row->state[i] = left[i].v;
-        row->state[TD_P2_DIGEST + i] = right[i].v;
-    }
+    memcpy(row->state + (c->values[row->side].c[0].v == 1 ? 0 : TD_P2_DIGEST), sibling,
+           sizeof row->before);
     row->state[2 * TD_P2_DIGEST] = TD_P2_NODE;
     push(c, row);
 }
 
 void circuit_climb(struct circuit *c, uint32_t side, const struct td_kb sibling[TD_P2_DIGEST])
 {
-    struct circuit_hash row = {.side = side};
-    bool right = c->values[side].c[0].v == 1;
-    push_node(c, &row, right ? sibling : c->last, right ? c->last : sibling);
+    push_node(c, &(struct circuit_hash){.side = side}, sibling);
 }
 
 void circuit_join_right(struct circuit *c, uint32_t left, const struct td_kb value[TD_P2_DIGEST])
 {
-    struct circuit_hash row = {.side = c->one, .left = left};
     c->places[left]++;
-    push_node(c, &row, value, c->last);
+    push_node(c, &(struct circuit_hash){.side = c->one, .left = left}, value);
 }

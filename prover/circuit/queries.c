@@ -311,6 +311,8 @@ void checker_queries(struct checker *v)
     circuit_set_point(v->c, v->batch[0]);
     if (v->set->widths == NULL)
         set_classes(v);
+    circuit_hash_later(v->c);
     for (uint32_t i = 0; i < v->set->queries; i++)
         check(v, v->indices[i], joins);
+    circuit_hash_now(v->c, v->set->queries);
 }

@@ -97,6 +97,7 @@ struct way {
     struct prv_wire *wire;
     enum prv_hash hash;
     const struct prv_rows *rows;
+    struct prv_ahead *ahead;
     uint32_t log;
     uint32_t joins[PRV_HEIGHTS_MAX + 1]; /* levels that have rows, ascending; then NEVER */
 };
@@ -113,24 +114,52 @@ static void way_init(struct way *w)
     w->joins[count] = NEVER;
 }
 
-/* From position `at` of its level up by siblings that lie in the proof one after the other. */
-static inline void climb(struct prv_wire *wire, enum prv_hash hash, struct prv_digest *node,
-                         uint32_t at, uint32_t levels)
+static bool hashes(const struct way *w)
 {
-    for (; levels > 0; levels--, at >>= 1) {
+    return !w->wire->failed && w->ahead->state != PRV_AHEAD_CONFIRMED;
+}
+
+/* From position `at` of a level up by siblings that lie in the proof one after the other. */
+static inline void climb(const struct way *w, struct prv_digest *node, uint32_t at, uint32_t up,
+                         uint32_t to)
+{
+    for (; up < to; up++, at >>= 1) {
+        const uint8_t *const from = w->wire->at;
         struct prv_digest sibling;
-        prv_wire_digest(wire, hash, &sibling);
-        prv_hash_up(node, hash, at, &sibling);
+        prv_wire_digest(w->wire, w->hash, &sibling);
+        if (!hashes(w))
+            continue;
+        prv_hash_up(node, w->hash, at, &sibling);
+        prv_ahead_climb(w->ahead, w->log - up, from);
     }
 }
 
-/* Hash the next row of the node's size in. */
-static inline void join(const struct way *w, struct climber *c, uint32_t up)
+/* The next row of the node's size becomes the leaf, or above the leaves is hashed into the node. */
+static void take_row(const struct way *w, struct prv_digest *node, uint32_t up)
 {
-    struct prv_digest row;
-    w->rows->read(w->rows->self, w->log - up, &row);
-    if (!w->wire->failed)
-        prv_hash_up(&c->node, w->hash, 0, &row);
+    const uint8_t *const from = w->wire->at;
+    const struct prv_row row = w->rows->read(w->rows->self, w->log - up);
+    struct td_p2_sponge sponge;
+    struct prv_digest digest;
+    if (!hashes(w))
+        return;
+    if (row.begun != NULL)
+        sponge = *row.begun;
+    else
+        td_p2_sponge_init(&sponge, row.tag, row.count);
+    prv_ahead_row(w->ahead, &sponge, from, up > 0);
+    if (row.begun != NULL) {
+        struct td_p2_digest rest;
+        td_p2_sponge_update(&sponge, row.words, row.count);
+        td_p2_sponge_final(&sponge, &rest);
+        memcpy(digest.w, rest.e, sizeof digest.w);
+    } else {
+        prv_hash_row(&digest, w->hash, row.tag, row.words, row.count);
+    }
+    if (up > 0)
+        prv_hash_up(node, w->hash, 0, &digest);
+    else
+        *node = digest;
 }
 
 /* Spot k's way, over the nodes that wait for it; returns where it ends. */
@@ -141,16 +170,15 @@ static struct climber *go_up(const struct way *w, const struct prv_spots *spots,
     uint32_t meets = c > first ? c[-1].up : NEVER;
     const uint32_t *joins = w->joins;
 
-    w->rows->read(w->rows->self, w->log, &c->node);
+    take_row(w, &c->node, 0);
     while (up < apart && !w->wire->failed) {
         uint32_t to = apart < meets ? apart : meets;
         to = *joins < to ? *joins : to;
-        if (to > up)
-            climb(w->wire, w->hash, &c->node, at, to - up);
+        climb(w, &c->node, at, up, to);
         at >>= to - up;
         up = to;
         if (up == *joins) {
-            join(w, c, up);
+            take_row(w, &c->node, up);
             joins++;
         }
         if (up < meets)
@@ -162,7 +190,7 @@ static struct climber *go_up(const struct way *w, const struct prv_spots *spots,
         up++;
         meets = c > first ? c[-1].up : NEVER;
         if (up == *joins) {
-            join(w, c, up);
+            take_row(w, &c->node, up);
             joins++;
         }
     }
@@ -171,14 +199,17 @@ static struct climber *go_up(const struct way *w, const struct prv_spots *spots,
 }
 
 bool prv_tree_check(struct prv_wire *wire, enum prv_hash hash, const struct prv_spots *spots,
-                    const struct prv_digest *root, const struct prv_rows *rows)
+                    const struct prv_digest *root, const struct prv_rows *rows,
+                    struct prv_ahead *ahead)
 {
     /* Who waits stands lower than those before, so there are at most as many as levels. */
     struct climber waiting[PRV_LOG_DOMAIN_MAX + 1], *next = waiting;
-    struct way w = {wire, hash, rows, spots->log, {0}};
+    struct way w = {wire, hash, rows, ahead, spots->log, {0}};
 
     way_init(&w);
     for (uint32_t k = 0; k < spots->count && !wire->failed; k++)
         next = go_up(&w, spots, k, next, waiting) + 1;
-    return !wire->failed && prv_digest_eq(&waiting[0].node, root);
+    prv_ahead_expect(ahead, root);
+    return !wire->failed &&
+           (ahead->state == PRV_AHEAD_CONFIRMED || prv_digest_eq(&waiting[0].node, root));
 }

@@ -9,8 +9,7 @@
  * A spot is a position that some query falls on; each is there once, however many do. */
 #pragma once
 
-#include "prover/stark/machine.h"
-#include "prover/stark/wire.h"
+#include "prover/stark/ahead.h"
 
 struct prv_spots {
     uint32_t log; /* of the word's or level's size */
@@ -27,10 +26,17 @@ void prv_spots_shift(struct prv_spots *out, const struct prv_spots *from, uint32
 /* Index of the spot at `position`, which is there. */
 uint32_t prv_spots_find(const struct prv_spots *spots, uint32_t position);
 
-/* Reads the next row of a size that has rows, and hashes it: each spot's in turn. */
+struct prv_row {
+    const struct td_kb *words; /* as the wire had them */
+    uint32_t count;
+    enum td_p2_tag tag;
+    const struct td_p2_sponge *begun; /* NULL, or what the row's hash goes on from */
+};
+
+/* Reads the next row of a size that has rows: each spot's in turn. */
 struct prv_rows {
     void *self;
-    void (*read)(void *self, uint32_t log, struct prv_digest *out);
+    struct prv_row (*read)(void *self, uint32_t log);
     uint32_t sizes; /* bit log: there are rows for 2^log nodes; the leaves' among them */
 };
 
@@ -39,6 +45,6 @@ uint32_t prv_spots_apart(const struct prv_spots *spots, uint32_t k);
 
 TD_MUST_CHECK bool prv_tree_check(struct prv_wire *wire, enum prv_hash hash,
                                   const struct prv_spots *spots, const struct prv_digest *root,
-                                  const struct prv_rows *rows);
+                                  const struct prv_rows *rows, struct prv_ahead *ahead);
 
 void prv_wire_digest(struct prv_wire *wire, enum prv_hash hash, struct prv_digest *out);

@@ -46,17 +46,16 @@ static inline void take_down(const struct prv_verifier *v, struct sink *sink,
     sink->next += sink->next_step;
 }
 
-/* Read one row, hash it, and take down what it gives at its spot. */
-static void read_row(void *self, uint32_t log, struct prv_digest *out)
+/* Read one row, and take down what it gives at its spot. */
+static struct prv_row read_row(void *self, uint32_t log)
 {
     struct tree_rows *rows = self;
     struct prv_verifier *v = rows->v;
     struct sink *sink = &rows->sinks[log];
     prv_wire_kbs(&v->wire, v->row, sink->width);
-    if (v->wire.failed)
-        return;
-    prv_hash_row(out, v->key->set->hash, TD_P2_ROW_LEAF, v->row, sink->width);
-    take_down(v, sink, v->row);
+    if (!v->wire.failed)
+        take_down(v, sink, v->row);
+    return (struct prv_row){.words = v->row, .count = sink->width, .tag = TD_P2_ROW_LEAF};
 }
 
 static enum prv_verdict check_tree(struct prv_verifier *v, enum prv_tree tree)
@@ -75,7 +74,8 @@ static enum prv_verdict check_tree(struct prv_verifier *v, enum prv_tree tree)
     prv_spots_shift(&spots, &v->spots,
                     v->shape.classes[0].log_rows - (uint32_t)v->shape.tree_log_rows[tree]);
     if (PRV_HOLDS(PRV_CHECK_PATH, tree,
-                  prv_tree_check(&v->wire, v->key->set->hash, &spots, &v->roots[tree], &reader)))
+                  prv_tree_check(&v->wire, v->key->set->hash, &spots, &v->roots[tree], &reader,
+                                 &v->ahead)))
         return PRV_VALID;
     return v->wire.failed ? PRV_BAD_WORD : PRV_BAD_TREE;
 }
@@ -156,15 +156,14 @@ struct leaves {
     uint32_t taken;
 };
 
-static void read_leaf(void *self, uint32_t log, struct prv_digest *out)
+static struct prv_row read_leaf(void *self, uint32_t log)
 {
     struct leaves *leaves = self;
     uint32_t words = leaves->arity * PRV_EXT_DEGREE, k = leaves->taken++;
     struct td_kb *leaf = leaves->values[k]->c;
     (void)log;
     prv_wire_kbs(&leaves->v->wire, leaf, words);
-    if (!leaves->v->wire.failed)
-        prv_hash_row(out, leaves->v->key->set->hash, TD_P2_FRI_LEAF, leaf, words);
+    return (struct prv_row){.words = leaf, .count = words, .tag = TD_P2_FRI_LEAF};
 }
 
 /* One round: word[k] at spots becomes the folded word at their leaves. */
@@ -179,7 +178,8 @@ static enum prv_verdict check_fold(struct prv_verifier *v, uint32_t r, struct pr
 
     prv_spots_shift(&up, spots, round->log_arity);
     if (!PRV_HOLDS(PRV_CHECK_FOLD_PATH, r,
-                   prv_tree_check(&v->wire, v->key->set->hash, &up, &v->round_roots[r], &reader)))
+                   prv_tree_check(&v->wire, v->key->set->hash, &up, &v->round_roots[r], &reader,
+                                  &v->ahead)))
         return v->wire.failed ? PRV_BAD_WORD : PRV_BAD_TREE;
     for (uint32_t k = 0, leaf = 0; k < spots->count; k++) {
         leaf += up.at[leaf] != spots->at[k] >> round->log_arity; /* both ascend */

@@ -342,10 +342,13 @@ static enum prv_verdict verify(struct prv_verifier *v, struct td_bytes proof, st
             PRV_VALID)
         return verdict;
     *cut = (struct prv_cut){.header = (size_t)(v->wire.at - proof.ptr)};
+    prv_ahead_begin(&v->ahead, v->key->set, &v->wire, v->indices,
+                    prv_shape_log_rows(&v->shape) + v->key->set->log_blowup);
     while (cut->count == 0 || prv_part_end(v->key->set, cut->count - 1) < v->key->set->queries) {
         verdict = prv_check_part(v, cut->count);
         if (verdict != PRV_VALID)
             return verdict;
+        prv_ahead_end(&v->ahead, v->wire.at);
         cut->ends[cut->count++] = (size_t)(v->wire.at - proof.ptr);
     }
     return v->wire.at == v->wire.end ? PRV_VALID : PRV_TRAILING;

@@ -54,6 +54,7 @@ struct prv_verifier {
     struct prv_ext powers[1u << PRV_LOG_GROUP], factors[PRV_GROUPS_MAX];
     uint32_t indices[PRV_QUERIES_MAX]; /* queried positions of the tallest class */
     struct prv_spots spots;            /* those of the part in hand */
+    struct prv_ahead ahead;
     struct prv_batch batches[PRV_HEIGHTS_MAX];
     struct prv_ext *below, *below_scratch; /* denominators of all classes' words */
     struct td_kb *row;                     /* of the widest class */

@@ -83,23 +83,19 @@ struct reading {
     struct prv_ext sum;
 };
 
-static void read_row(void *self, uint32_t log, struct prv_digest *out)
+static struct prv_row read_row(void *self, uint32_t log)
 {
     struct reading *r = self;
     struct prv_verifier *v = r->v;
     const uint32_t used = used_of(v, r->tree);
     const struct prv_ext *weights =
         v->packed.weights + prv_packed_offset(v->key->set, r->tree + 1) - used;
-    struct td_p2_sponge sponge = v->packed.sponges[r->tree];
-    struct td_p2_digest digest;
     struct prv_ext weighted;
     (void)log;
     prv_wire_kbs(&v->wire, v->row, used);
-    td_p2_sponge_update(&sponge, v->row, used);
-    td_p2_sponge_final(&sponge, &digest);
-    memcpy(out->w, digest.e, sizeof out->w);
     prv_ext_value(&weighted, v->row, weights, used);
     r->sum = prv_ext_add(r->sum, weighted);
+    return (struct prv_row){v->row, used, TD_P2_ROW_LEAF, &v->packed.sponges[r->tree]};
 }
 
 enum prv_verdict prv_check_packed_trees(struct prv_verifier *v, struct prv_ext *word)
@@ -110,7 +106,7 @@ enum prv_verdict prv_check_packed_trees(struct prv_verifier *v, struct prv_ext *
     for (; r.tree <= PRV_TREE_COUNT; r.tree++) {
         if (!PRV_HOLDS(PRV_CHECK_PATH, r.tree,
                        prv_tree_check(&v->wire, PRV_HASH_POSEIDON2, &v->spots, &v->roots[r.tree],
-                                      &reader)))
+                                      &reader, &v->ahead)))
             return v->wire.failed ? PRV_BAD_WORD : PRV_BAD_TREE;
     }
     /* zeta lies outside F_p. */

@@ -66,6 +66,18 @@ static inline struct td_kb prv_wire_kb(struct prv_wire *w)
 
 static inline void prv_wire_kbs(struct prv_wire *w, struct td_kb *out, size_t count)
 {
+    /* Without a branch for each word, where none is at fault. */
+    if (!w->big && !w->failed && count <= (size_t)(w->end - w->at) / 4) {
+        uint32_t beyond = 0;
+        for (size_t i = 0; i < count; i++) {
+            const uint32_t v = out[i].v = prv_load_le32(w->at + 4 * i);
+            beyond |= v | (TD_KB_P - 1 - v);
+        }
+        if (beyond >> 31 == 0) {
+            w->at += 4 * count;
+            return;
+        }
+    }
     for (size_t i = 0; i < count; i++)
         out[i] = prv_wire_kb(w);
 }

@@ -36,6 +36,8 @@
 #define circuit_div wrap_circuit_div
 #define circuit_equal wrap_circuit_equal
 #define circuit_fail wrap_circuit_fail
+#define circuit_hash_later wrap_circuit_hash_later
+#define circuit_hash_now wrap_circuit_hash_now
 #define circuit_hash_row wrap_circuit_hash_row
 #define circuit_invert wrap_circuit_invert
 #define circuit_is_digest wrap_circuit_is_digest

@@ -95,6 +95,17 @@ void circuit_join_right(struct circuit *c, uint32_t left, const struct td_kb val
     hash_node(c, wrap_wire_cell(c, left), c->digest);
 }
 
+/* These rows have their values as they are written. */
+void circuit_hash_later(struct circuit *c)
+{
+    (void)c;
+}
+
+void circuit_hash_now(struct circuit *c, uint32_t pieces)
+{
+    (void)c, (void)pieces;
+}
+
 /* The verifier asks for one only to name the digest at hand. */
 uint32_t circuit_digest(struct circuit *c)
 {
