@@ -97,4 +97,14 @@ void td_chip_secp_double(uint32_t p[16]);
 /* No call of the machine, but what any of its calls on points does to p, for operands that it
  * accepts; also gives the slope of the line.  A doubling does not read q. */
 void td_secp_step(enum td_chip call, uint32_t p[16], const uint32_t q[16], uint32_t slope[8]);
+
+#define TD_SECP_STEPS_MAX 32u
+
+struct td_secp_operands {
+    enum td_chip call;
+    uint32_t p[16], q[16], slope[8];
+};
+
+/* td_secp_step for 1 to TD_SECP_STEPS_MAX of them, with one inversion in all. */
+void td_secp_steps(struct td_secp_operands *steps, uint32_t count);
 #endif

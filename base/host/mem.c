@@ -1,8 +1,12 @@
 #define _DEFAULT_SOURCE
 #include "base/host/mem.h"
 
+#include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
+#ifdef __SSE2__
+#include <emmintrin.h>
+#endif
 
 #include "base/core/assert.h"
 
@@ -32,4 +36,23 @@ void td_mem_arena_free(struct td_arena *a)
     if (a->base != NULL)
         TD_ASSERT(munmap(a->base, a->cap) == 0);
     td_arena_init(a, NULL, 0);
+}
+
+void td_mem_stream(void *to, const void *from, size_t bytes)
+{
+#ifdef __SSE2__
+    if (((uintptr_t)to | bytes) % sizeof(__m128i) == 0) {
+        for (size_t i = 0; i < bytes / sizeof(__m128i); i++)
+            _mm_stream_si128((__m128i *)to + i, _mm_loadu_si128((const __m128i *)from + i));
+        return;
+    }
+#endif
+    memcpy(to, from, bytes);
+}
+
+void td_mem_stream_end(void)
+{
+#ifdef __SSE2__
+    _mm_sfence();
+#endif
 }

@@ -19,3 +19,8 @@ void td_mem_arena_dense(const struct td_arena *a);
 /* Unmap; all pointers from the arena become invalid, and *a is an empty arena of capacity 0.
  * Freeing it again does nothing. */
 void td_mem_arena_free(struct td_arena *a);
+
+/* memcpy past the caches, for what is far larger than they are: the old bytes are then not read
+ * first. Other threads and devices see the copies after td_mem_stream_end. */
+void td_mem_stream(void *to, const void *from, size_t bytes);
+void td_mem_stream_end(void);

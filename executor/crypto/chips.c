@@ -139,47 +139,79 @@ void td_chip_u256_mulmod(uint32_t out[8], const uint32_t a[8], const uint32_t b[
         out[i] = (uint32_t)(x.w[i / 2] >> 32 * (i % 2));
 }
 
-/* p = the third point, negated, of the line through p and (x2, ..) whose slope is num / den. */
-static void line(uint32_t p[16], uint32_t slope[8], const struct exec_fe *x2,
-                 const struct exec_fe *num, const struct exec_fe *den)
+/* Through (x1, y1) and (x2, ..), with the slope num / den. */
+struct line {
+    struct exec_fe x1, y1, x2, num, den;
+};
+
+static void line_of(struct line *l, const struct td_secp_operands *step)
 {
-    struct exec_fe x1, y1, x3, h;
-    TD_ASSERT(!exec_fe_is_zero(den));
-    exec_fe_from_words(&x1, p);
-    exec_fe_from_words(&y1, p + 8);
-    exec_fe_inv(&h, den);
-    exec_fe_mul(&h, &h, num);
-    exec_fe_to_words(slope, &h);
-    exec_fe_sqr(&x3, &h);
-    exec_fe_sub(&x3, &x3, &x1);
-    exec_fe_sub(&x3, &x3, x2);
-    exec_fe_sub(&x1, &x1, &x3);
-    exec_fe_mul(&x1, &x1, &h);
-    exec_fe_sub(&y1, &x1, &y1);
-    exec_fe_to_words(p, &x3);
-    exec_fe_to_words(p + 8, &y1);
+    exec_fe_from_words(&l->x1, step->p);
+    exec_fe_from_words(&l->y1, step->p + 8);
+    if (step->call == TD_CHIP_SECP_DOUBLE) {
+        l->x2 = l->x1;
+        exec_fe_sqr(&l->num, &l->x1);
+        exec_fe_add(&l->den, &l->num, &l->num);
+        exec_fe_add(&l->num, &l->den, &l->num);
+        exec_fe_add(&l->den, &l->y1, &l->y1);
+    } else {
+        exec_fe_from_words(&l->x2, step->q);
+        exec_fe_from_words(&l->num, step->q + 8);
+        if (step->call == TD_CHIP_SECP_SUB_XY)
+            exec_fe_neg(&l->num, &l->num);
+        exec_fe_sub(&l->num, &l->num, &l->y1);
+        exec_fe_sub(&l->den, &l->x2, &l->x1);
+    }
+    TD_ASSERT(!exec_fe_is_zero(&l->den));
+}
+
+/* p = the line's third point, negated. */
+static void third_point(struct td_secp_operands *step, const struct line *l,
+                        const struct exec_fe *over_den)
+{
+    struct exec_fe slope, x3, y3;
+    exec_fe_mul(&slope, over_den, &l->num);
+    exec_fe_sqr(&x3, &slope);
+    exec_fe_sub(&x3, &x3, &l->x1);
+    exec_fe_sub(&x3, &x3, &l->x2);
+    exec_fe_sub(&y3, &l->x1, &x3);
+    exec_fe_mul(&y3, &y3, &slope);
+    exec_fe_sub(&y3, &y3, &l->y1);
+    exec_fe_to_words(step->slope, &slope);
+    exec_fe_to_words(step->p, &x3);
+    exec_fe_to_words(step->p + 8, &y3);
+}
+
+/* Montgomery's trick. */
+void td_secp_steps(struct td_secp_operands *steps, uint32_t count)
+{
+    struct line lines[TD_SECP_STEPS_MAX];
+    struct exec_fe products[TD_SECP_STEPS_MAX], inverse, own;
+    TD_ASSERT(count - 1 < TD_SECP_STEPS_MAX);
+    line_of(&lines[0], &steps[0]);
+    products[0] = lines[0].den;
+    for (uint32_t i = 1; i < count; i++) {
+        line_of(&lines[i], &steps[i]);
+        exec_fe_mul(&products[i], &products[i - 1], &lines[i].den);
+    }
+    exec_fe_inv(&inverse, &products[count - 1]);
+    for (uint32_t i = count - 1; i > 0; i--) {
+        exec_fe_mul(&own, &inverse, &products[i - 1]);
+        exec_fe_mul(&inverse, &inverse, &lines[i].den);
+        third_point(&steps[i], &lines[i], &own);
+    }
+    third_point(&steps[0], &lines[0], &inverse);
 }
 
 void td_secp_step(enum td_chip call, uint32_t p[16], const uint32_t q[16], uint32_t slope[8])
 {
-    struct exec_fe x1, y1, x2, num, den;
-    exec_fe_from_words(&x1, p);
-    exec_fe_from_words(&y1, p + 8);
-    if (call == TD_CHIP_SECP_DOUBLE) {
-        x2 = x1;
-        exec_fe_sqr(&num, &x1);
-        exec_fe_add(&den, &num, &num);
-        exec_fe_add(&num, &den, &num);
-        exec_fe_add(&den, &y1, &y1);
-    } else {
-        exec_fe_from_words(&x2, q);
-        exec_fe_from_words(&num, q + 8);
-        if (call == TD_CHIP_SECP_SUB_XY)
-            exec_fe_neg(&num, &num);
-        exec_fe_sub(&num, &num, &y1);
-        exec_fe_sub(&den, &x2, &x1);
-    }
-    line(p, slope, &x2, &num, &den);
+    struct td_secp_operands step = {.call = call};
+    memcpy(step.p, p, sizeof step.p);
+    if (call != TD_CHIP_SECP_DOUBLE)
+        memcpy(step.q, q, sizeof step.q);
+    td_secp_steps(&step, 1);
+    memcpy(p, step.p, sizeof step.p);
+    memcpy(slope, step.slope, sizeof step.slope);
 }
 
 void td_chip_secp_add(uint32_t p[16], const uint32_t q[16])

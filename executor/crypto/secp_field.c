@@ -1,6 +1,7 @@
 #include "executor/crypto/secp_field.h"
 
 #include "executor/chips.h"
+#include "executor/crypto/x86.h"
 
 #if EXEC_LIMB_BITS == 64
 #define W2(lo, hi) (UINT64_C(hi) << 32 | UINT64_C(lo))
@@ -100,16 +101,25 @@ static inline bool is_above(const exec_limb r[EXEC_FE_LIMBS])
 
 #if EXEC_LIMB_BITS == 64
 
+/* Half of all sums carry, so a branch would be guessed wrong. */
 void exec_fe_add(struct exec_fe *out, const struct exec_fe *a, const struct exec_fe *b)
 {
+#if EXEC_X86
+    exec_x86_add(out->l, a->l, b->l, EXEC_SECP_P.l);
+#else
     if (exec_fe_carry_add(out, a, b) != 0 || is_above(out->l))
         fold_add(out->l);
+#endif
 }
 
 void exec_fe_sub(struct exec_fe *out, const struct exec_fe *a, const struct exec_fe *b)
 {
+#if EXEC_X86
+    exec_x86_sub(out->l, a->l, b->l, EXEC_SECP_P.l);
+#else
     if (exec_fe_borrow_sub(out, a, b) != 0)
         (void)exec_fe_carry_add(out, out, &EXEC_SECP_P);
+#endif
 }
 
 void exec_fe_neg(struct exec_fe *out, const struct exec_fe *a)
@@ -253,8 +263,41 @@ static inline void fold_wide(uint64_t r[4], const uint64_t t[8])
         fold_add(r);
 }
 
+#if EXEC_X86
+/* The same steps as below. */
+static void mul_x86(uint64_t r[4], const uint64_t a[4], const uint64_t b[4])
+{
+    const uint64_t c = (UINT64_C(1) << 32) + FOLD;
+    struct exec_x86_sum t = {0};
+    uint64_t low[4], top, carry = 0;
+#pragma GCC unroll 4
+    for (uint32_t i = 0; i < 4; i++) {
+        exec_x86_row(&t, a, b[i], false);
+        low[i] = t.l0;
+        t = (struct exec_x86_sum){t.l1, t.l2, t.l3, t.l4, 0, 0};
+    }
+    const uint64_t high[4] = {t.l0, t.l1, t.l2, t.l3};
+    t = (struct exec_x86_sum){low[0], low[1], low[2], low[3], 0, 0};
+    exec_x86_row(&t, high, c, false);
+    __asm__("mulx %[c], %[t4], %[top]; add %[t4], %[t0]; adc %[top], %[t1]; adc $0, %[t2];"
+            "adc $0, %[t3]; adc $0, %[carry]"
+            : EXEC_X86_LIMBS(t), [top] "=&r"(top), [carry] "+&r"(carry)
+            : "d"(t.l4), [c] "r"(c)
+            : "cc");
+    r[0] = t.l0, r[1] = t.l1, r[2] = t.l2, r[3] = t.l3;
+    if (__builtin_expect(carry != 0, 0) || is_above(r))
+        fold_add(r);
+}
+#endif
+
 void exec_fe_mul(struct exec_fe *out, const struct exec_fe *a, const struct exec_fe *b)
 {
+#if EXEC_X86
+    if (exec_x86_has_mulx()) {
+        mul_x86(out->l, a->l, b->l);
+        return;
+    }
+#endif
     uint64_t t[8] = {0};
     for (uint32_t i = 0; i < 4; i++) {
         uint64_t carry = 0;

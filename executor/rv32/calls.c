@@ -124,13 +124,13 @@ static bool run_keccakf(struct rv32_machine *m)
     return true;
 }
 
-static bool run_secp(struct rv32_machine *m)
+static bool run_secp(struct rv32_machine *m, const struct rv32_watch *w)
 {
-    uint32_t p[POINT_WORDS], q[POINT_WORDS];
-    uint8_t *at = operand(m, m->x[A0], POINT_WORDS, true);
+    struct td_secp_operands step = {.call = m->x[A7]};
+    const uint8_t *at = operand(m, m->x[A0], POINT_WORDS, true);
     if (at == NULL)
         return false;
-    memcpy(p, at, sizeof p);
+    memcpy(step.p, at, sizeof step.p);
     for (size_t i = 0; i < 2 && m->x[A7] != TD_CHIP_SECP_DOUBLE; i++) {
         const uint32_t words =
             i == 0 && m->x[A7] == TD_CHIP_SECP_ADD ? POINT_WORDS : COORDINATE_WORDS;
@@ -138,13 +138,12 @@ static bool run_secp(struct rv32_machine *m)
             operand(m, i == 0 ? m->x[A1] : rv32_points_y2_address(m), words, false);
         if (from == NULL)
             return false;
-        memcpy(q + COORDINATE_WORDS * i, from, sizeof q / 2);
+        memcpy(step.q + COORDINATE_WORDS * i, from, sizeof step.q / 2);
     }
-    const enum rv32_points_fault fault = rv32_points_refused(m->x[A7], p, q);
+    const enum rv32_points_fault fault = rv32_points_refused(m->x[A7], step.p, step.q);
     if (fault != RV32_POINTS_NONE)
         return stop(m, RV32_STOP_CALL_POINT, m->x[fault == RV32_POINTS_FIRST ? A0 : A1]);
-    td_secp_step(m->x[A7], p, q, m->slope);
-    memcpy(at, p, sizeof p);
+    rv32_points_step(m, w, &step);
     return true;
 }
 
@@ -154,12 +153,10 @@ static const struct {
 } CALLS[RV32_CALL_COUNT] = {
     [TD_CHIP_HALT] = {run_halt, 1},           [TD_CHIP_P2_ABSORB] = {run_p2_absorb, 0},
     [TD_CHIP_P2_PATH] = {run_p2_path, 0},     [TD_CHIP_U256_MULMOD] = {run_modular, 1},
-    [TD_CHIP_KECCAKF] = {run_keccakf, 24},    [TD_CHIP_SECP_ADD] = {run_secp, 1},
-    [TD_CHIP_SECP_DOUBLE] = {run_secp, 1},    [TD_CHIP_U256_MULADD] = {run_modular, 1},
+    [TD_CHIP_KECCAKF] = {run_keccakf, 24},    [TD_CHIP_U256_MULADD] = {run_modular, 1},
     [TD_CHIP_U256_MULSUB] = {run_modular, 1}, [TD_CHIP_U384_MULMOD] = {run_modular, 1},
     [TD_CHIP_U384_MULADD] = {run_modular, 1}, [TD_CHIP_U384_MULSUB] = {run_modular, 1},
-    [TD_CHIP_U256_MULDIV] = {run_modular, 1}, [TD_CHIP_SECP_ADD_XY] = {run_secp, 1},
-    [TD_CHIP_SECP_SUB_XY] = {run_secp, 1},
+    [TD_CHIP_U256_MULDIV] = {run_modular, 1},
 };
 
 static uint32_t refuse_count(struct rv32_machine *m, uint32_t count)
@@ -191,7 +188,7 @@ uint32_t rv32_call_rows(struct rv32_machine *m)
         [TD_CHIP_P2_PATH] = path_rows,
     };
     uint32_t number = m->x[A7];
-    if (rv32_call_has_links(number))
+    if (rv32_call_has_links(number) || rv32_call_has_points(number))
         return 1;
     if (number >= RV32_CALL_COUNT || CALLS[number].run == NULL) {
         stop(m, RV32_STOP_CALL, number);
@@ -204,6 +201,8 @@ uint32_t rv32_call_rows(struct rv32_machine *m)
 
 bool rv32_call_run(struct rv32_machine *m, const struct rv32_watch *w, uint32_t *rows)
 {
+    if (rv32_call_has_points(m->x[A7]))
+        return run_secp(m, w);
     if (!rv32_call_has_links(m->x[A7]))
         return CALLS[m->x[A7]].run(m);
     *rows = m->x[A7] == TD_CHIP_EVM_RUN ? rv32_evm_run(m, w) : rv32_bytes_run(m, w);

@@ -46,11 +46,18 @@ static inline bool rv32_call_has_links(uint32_t number)
     return number >= TD_CHIP_EVM_RUN && number < RV32_CALL_COUNT;
 }
 
+static inline bool rv32_call_has_points(uint32_t number)
+{
+    return number == TD_CHIP_SECP_ADD || number == TD_CHIP_SECP_DOUBLE ||
+           number == TD_CHIP_SECP_ADD_XY || number == TD_CHIP_SECP_SUB_XY;
+}
+
 /* Rows of the call in m->x (a7 = x17, a0.. = x10..); 0 and m->stop, m->fault set when there is no
  * such call or its count is refused. */
 uint32_t rv32_call_rows(struct rv32_machine *m);
 
 /* Perform it; true when the machine goes on.  Otherwise m->stop (RV32_STOP_HALT included) and
  * m->fault are set, and after a trap nothing was written.  The caller advances clk and pc.
- * A call with links reports them to w, which may be NULL, and raises *rows from 1 to its own. */
+ * A call with links raises *rows from 1 to its own.  Links and points go to w, which may be NULL.
+ */
 bool rv32_call_run(struct rv32_machine *m, const struct rv32_watch *w, uint32_t *rows);

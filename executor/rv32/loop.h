@@ -1,6 +1,12 @@
 /* The interpreter loop, included three times by machine.c: plain, which is the fast one; with
- * RV32_METERED 1, which counts operations and lines; with RV32_WATCHED 1, which reports rows.  Not
- * a header for anybody else, hence no include guard.
+ * RV32_METERED 1, which counts operations and lines; with RV32_WATCHED 1, which reports rows. Hence
+ * it has no include guard.
+ *
+ * With RV32_LOGGED 1 it is run_logged, for a watcher that has to be fast and so includes it itself.
+ * Each handler gives its row to that file's log_row(w->self, row), where the operation is a
+ * constant. Such a row has no word and no next pc; an auipc is the lui of its result, and x32 is
+ * written in place of x0.  Calls are reported to `w`, but have no row.  It stops before what only
+ * rv32_run_watched can report, as it would at its limit.
  *
  * Threaded: every handler ends in its own indirect jump, which branch predictors tell apart.
  *
@@ -32,7 +38,22 @@
 #define BEFORE_STORE() (void)0
 #endif
 
-#if RV32_WATCHED
+#if RV32_LOGGED
+/* Before rd is written. */
+#define RETIRE(operation, immediate, before, after, ...)                                           \
+    log_row(self, &(struct rv32_row){.clk = clk_end - left - 1,                                    \
+                                     .pc = text_address + 4 * (uint32_t)(ip - code),               \
+                                     .insn = {operation, ip->rd, ip->rs1, ip->rs2, immediate},     \
+                                     .rs1 = A,                                                     \
+                                     .rs2 = B,                                                     \
+                                     .rd_before = (before),                                        \
+                                     .rd_after = (after),                                          \
+                                     __VA_ARGS__})
+#else
+#define RETIRE(...) (void)0
+#endif
+
+#if RV32_WATCHED || RV32_LOGGED
 #define WATCH w
 #else
 #define WATCH NULL
@@ -69,41 +90,52 @@
 #define IMM ((uint32_t)ip->imm)
 #define SIGNED(v) ((int32_t)(v))
 
-#define ALU(label, value)                                                                          \
+#define WRITE(operation, immediate, value, ...)                                                    \
+    do {                                                                                           \
+        const uint32_t result = (value);                                                           \
+        RETIRE(operation, immediate, RD, result, __VA_ARGS__);                                     \
+        RD = result;                                                                               \
+    } while (0)
+#define ALU(label, operation, value)                                                               \
     label:                                                                                         \
-    RD = (value);                                                                                  \
+    WRITE(operation, ip->imm, value, );                                                            \
     NEXT();
-#define BRANCH(label, taken)                                                                       \
+#define BRANCH(label, operation, taken)                                                            \
     label:                                                                                         \
+    RETIRE(operation, 4 * ip->imm, 0, 0, );                                                        \
     ip += (taken) ? ip->imm : 1;                                                                   \
     GO();
 /* One comparison checks the bounds and, by the rotation, the alignment of the fast case. */
-#define LOAD(label, type, turn, convert)                                                           \
+#define FIND(at, type, turn, slow)                                                                 \
+    const uint32_t address = A + IMM, offset = address - RV32_RAM_BASE;                            \
+    if (__builtin_expect(rotate_right(offset, turn) < ram_bytes >> (turn), 1)) {                   \
+        (at) = ram + offset;                                                                       \
+    } else {                                                                                       \
+        if (((at) = slow(m, address, sizeof(type))) == NULL)                                       \
+            goto trap;                                                                             \
+        ram_bytes = fast_bytes(m);                                                                 \
+    }
+#define LOAD(label, operation, type, turn, convert)                                                \
     label : {                                                                                      \
-        uint32_t address = A + IMM;                                                                \
-        uint32_t offset = address - RV32_RAM_BASE;                                                 \
         const uint8_t *from;                                                                       \
         type v;                                                                                    \
-        if (__builtin_expect(rotate_right(offset, turn) < ram_bytes >> (turn), 1))                 \
-            from = ram + offset;                                                                   \
-        else if ((from = slow_load(m, address, sizeof v)) == NULL)                                 \
-            goto trap;                                                                             \
+        FIND(from, type, turn, rv32_slow_load)                                                     \
         BEFORE_LOAD();                                                                             \
         memcpy(&v, from, sizeof v);                                                                \
-        RD = (uint32_t)(convert)v;                                                                 \
+        WRITE(operation, ip->imm, (uint32_t)(convert)v, .address = address & ~UINT32_C(3),         \
+              .mem_before = word_around(from, address, sizeof v),                                  \
+              .mem_after = word_around(from, address, sizeof v));                                  \
         NEXT();                                                                                    \
     }
-#define STORE(label, type, turn)                                                                   \
+#define STORE(label, operation, type, turn)                                                        \
     label : {                                                                                      \
-        uint32_t address = A + IMM;                                                                \
-        uint32_t offset = address - RV32_RAM_BASE;                                                 \
         uint8_t *to;                                                                               \
-        type v = (type)B;                                                                          \
-        if (__builtin_expect(rotate_right(offset, turn) < ram_bytes >> (turn), 1))                 \
-            to = ram + offset;                                                                     \
-        else if ((to = slow_store(m, address, sizeof v)) == NULL)                                  \
-            goto trap;                                                                             \
+        const type v = (type)B;                                                                    \
+        FIND(to, type, turn, rv32_slow_store)                                                      \
         BEFORE_STORE();                                                                            \
+        RETIRE(operation, ip->imm, 0, 0, .address = address & ~UINT32_C(3),                        \
+               .mem_before = word_around(to, address, sizeof v),                                   \
+               .mem_after = word_with(word_around(to, address, sizeof v), address, v, sizeof v));  \
         memcpy(to, &v, sizeof v);                                                                  \
         NEXT();                                                                                    \
     }
@@ -113,8 +145,11 @@ enum rv32_stop rv32_run_watched(struct rv32_machine *m, uint64_t clk_end, struct
 #elif RV32_METERED
 static enum rv32_stop run_metered(struct rv32_machine *m, uint64_t clk_end,
                                   struct rv32_meter *meter)
+#elif RV32_LOGGED
+static enum rv32_stop run_logged(struct rv32_machine *m, uint64_t clk_end,
+                                 const struct rv32_watch *w)
 #else
-enum rv32_stop rv32_run(struct rv32_machine *m, uint64_t clk_end)
+static enum rv32_stop run_plain(struct rv32_machine *m, uint64_t clk_end)
 #endif
 {
     static const void *const TARGETS[LOOP_OP_COUNT] = {
@@ -136,7 +171,7 @@ enum rv32_stop rv32_run(struct rv32_machine *m, uint64_t clk_end)
         [LOOP_END] = &&end,         [LOOP_JAL_OUT] = &&jal_out, [LOOP_BRANCH_OUT] = &&branch_out};
     uint32_t *const x = m->x;
     uint8_t *const ram = m->ram;
-    const uint32_t ram_bytes = m->ram_bytes;
+    uint32_t ram_bytes = m->ram_bytes;
     const uint32_t text_address = m->text_address;
     const uint32_t text_words = m->text_words;
     const struct rv32_insn *const code = m->code;
@@ -144,6 +179,8 @@ enum rv32_stop rv32_run(struct rv32_machine *m, uint64_t clk_end)
     uint64_t left = clk_end > m->clk ? clk_end - m->clk : 0;
 #if RV32_WATCHED
     struct rv32_row row = {.word = 0};
+#elif RV32_LOGGED
+    void *const self = w->self;
 #endif
 
     if (left == 0)
@@ -151,49 +188,49 @@ enum rv32_stop rv32_run(struct rv32_machine *m, uint64_t clk_end)
     ip = code + (m->pc - text_address) / 4;
     GO();
 
-    ALU(lui, IMM)
-    ALU(addi, A + IMM)
-    ALU(slti, SIGNED(A) < ip->imm)
-    ALU(sltiu, A < IMM)
-    ALU(xori, A ^ IMM)
-    ALU(ori, A | IMM)
-    ALU(andi, A & IMM)
-    ALU(slli, A << IMM)
-    ALU(srli, A >> IMM)
-    ALU(srai, shift_right_signed(A, IMM))
-    ALU(add, A + B)
-    ALU(sub, A - B)
-    ALU(sll, A << (B & 31))
-    ALU(slt, SIGNED(A) < SIGNED(B))
-    ALU(sltu, A < B)
-    ALU(xor, A ^ B)
-    ALU(srl, A >> (B & 31))
-    ALU(sra, shift_right_signed(A, B & 31))
-    ALU(or, A | B)
-    ALU(and, A & B)
-    ALU(mul, A * B)
-    ALU(mulh, (uint32_t)((uint64_t)((int64_t)SIGNED(A) * SIGNED(B)) >> 32))
-    ALU(mulhsu, (uint32_t)((uint64_t)((int64_t)SIGNED(A) * (int64_t)B) >> 32))
-    ALU(mulhu, (uint32_t)((uint64_t)A * B >> 32))
+    ALU(lui, RV32_LUI, IMM)
+    ALU(addi, RV32_ADDI, A + IMM)
+    ALU(slti, RV32_SLTI, SIGNED(A) < ip->imm)
+    ALU(sltiu, RV32_SLTIU, A < IMM)
+    ALU(xori, RV32_XORI, A ^ IMM)
+    ALU(ori, RV32_ORI, A | IMM)
+    ALU(andi, RV32_ANDI, A & IMM)
+    ALU(slli, RV32_SLLI, A << IMM)
+    ALU(srli, RV32_SRLI, A >> IMM)
+    ALU(srai, RV32_SRAI, shift_right_signed(A, IMM))
+    ALU(add, RV32_ADD, A + B)
+    ALU(sub, RV32_SUB, A - B)
+    ALU(sll, RV32_SLL, A << (B & 31))
+    ALU(slt, RV32_SLT, SIGNED(A) < SIGNED(B))
+    ALU(sltu, RV32_SLTU, A < B)
+    ALU(xor, RV32_XOR, A ^ B)
+    ALU(srl, RV32_SRL, A >> (B & 31))
+    ALU(sra, RV32_SRA, shift_right_signed(A, B & 31))
+    ALU(or, RV32_OR, A | B)
+    ALU(and, RV32_AND, A & B)
+    ALU(mul, RV32_MUL, A * B)
+    ALU(mulh, RV32_MULH, (uint32_t)((uint64_t)((int64_t)SIGNED(A) * SIGNED(B)) >> 32))
+    ALU(mulhsu, RV32_MULHSU, (uint32_t)((uint64_t)((int64_t)SIGNED(A) * (int64_t)B) >> 32))
+    ALU(mulhu, RV32_MULHU, (uint32_t)((uint64_t)A * B >> 32))
 
-    BRANCH(beq, A == B)
-    BRANCH(bne, A != B)
-    BRANCH(blt, SIGNED(A) < SIGNED(B))
-    BRANCH(bge, SIGNED(A) >= SIGNED(B))
-    BRANCH(bltu, A < B)
-    BRANCH(bgeu, A >= B)
+    BRANCH(beq, RV32_BEQ, A == B)
+    BRANCH(bne, RV32_BNE, A != B)
+    BRANCH(blt, RV32_BLT, SIGNED(A) < SIGNED(B))
+    BRANCH(bge, RV32_BGE, SIGNED(A) >= SIGNED(B))
+    BRANCH(bltu, RV32_BLTU, A < B)
+    BRANCH(bgeu, RV32_BGEU, A >= B)
 
-    LOAD(lb, uint8_t, 0, int8_t)
-    LOAD(lh, uint16_t, 1, int16_t)
-    LOAD(lw, uint32_t, 2, uint32_t)
-    LOAD(lbu, uint8_t, 0, uint8_t)
-    LOAD(lhu, uint16_t, 1, uint16_t)
-    STORE(sb, uint8_t, 0)
-    STORE(sh, uint16_t, 1)
-    STORE(sw, uint32_t, 2)
+    LOAD(lb, RV32_LB, uint8_t, 0, int8_t)
+    LOAD(lh, RV32_LH, uint16_t, 1, int16_t)
+    LOAD(lw, RV32_LW, uint32_t, 2, uint32_t)
+    LOAD(lbu, RV32_LBU, uint8_t, 0, uint8_t)
+    LOAD(lhu, RV32_LHU, uint16_t, 1, uint16_t)
+    STORE(sb, RV32_SB, uint8_t, 0)
+    STORE(sh, RV32_SH, uint16_t, 1)
+    STORE(sw, RV32_SW, uint32_t, 2)
 
 jal:
-    RD = text_address + 4 * (uint32_t)(ip - code + 1);
+    WRITE(RV32_JAL, 4 * ip->imm, text_address + 4 * (uint32_t)(ip - code + 1), );
     ip += ip->imm;
     GO();
 
@@ -205,7 +242,7 @@ jalr : {
         stop_jump(m, target);
         goto trap;
     }
-    RD = text_address + 4 * (uint32_t)(ip - code + 1);
+    WRITE(RV32_JALR, ip->imm, text_address + 4 * (uint32_t)(ip - code + 1), );
     ip = code + index;
     GO();
 }
@@ -218,8 +255,12 @@ ecall : {
         return m->stop;
     if (rows > left)
         return m->stop = RV32_STOP_LIMIT;
+    if (rv32_points_wait(m))
+        rv32_points_before_call(m);
 #if RV32_WATCHED
     watch_call(m, w, rows, false);
+#elif RV32_LOGGED
+    w->call(self, m, x[17], rows, false);
 #elif RV32_METERED
     meter->call(meter->self, m, rows);
 #endif
@@ -231,7 +272,10 @@ ecall : {
     m->call_rows += rows;
 #if RV32_WATCHED
     watch_call(m, w, rows, true);
+#elif RV32_LOGGED
+    w->call(self, m, x[17], rows, true);
 #endif
+    ram_bytes = fast_bytes(m);
     if (on)
         NEXT();
     /* Halted: pc stays at the ecall, which has executed. */
@@ -242,8 +286,16 @@ ecall : {
     return m->stop;
 }
 
+#if RV32_LOGGED
+enter:
+branch_out:
+    m->stop = RV32_STOP_LIMIT;
+    goto trap;
+#else
 enter : {
     m->clk = clk_end - left - 1;
+    if (rv32_points_wait(m))
+        rv32_points_settle(m);
     const uint32_t clks = rv32_slice_run(m, WATCH);
     if (clks == 0)
         goto trap;
@@ -251,13 +303,22 @@ enter : {
     NEXT();
 }
 
+branch_out:
+    /* rd holds the condition's funct3; imm is in bytes here. */
+    if (branch_taken(ip->rd, A, B)) {
+        stop_jump(m, text_address + 4 * (uint32_t)(ip - code) + IMM);
+        goto trap;
+    }
+    NEXT();
+#endif
+
 illegal: /* only rv32_strict_begin gives it an immediate */
     m->stop = ip->imm == 0 ? RV32_STOP_ILLEGAL : RV32_STOP_REGISTER;
-    m->fault = word_at(m, ip);
+    m->fault = fetched_word(m, ip);
     goto trap;
 ebreak:
     m->stop = RV32_STOP_BREAK;
-    m->fault = word_at(m, ip);
+    m->fault = fetched_word(m, ip);
     goto trap;
 end:
     m->stop = RV32_STOP_PC;
@@ -266,13 +327,6 @@ end:
 jal_out:
     stop_jump(m, text_address + 4 * (uint32_t)(ip - code) + IMM);
     goto trap;
-branch_out:
-    /* rd holds the condition's funct3; imm is in bytes here. */
-    if (branch_taken(ip->rd, A, B)) {
-        stop_jump(m, text_address + 4 * (uint32_t)(ip - code) + IMM);
-        goto trap;
-    }
-    NEXT();
 
 trap:
     left++; /* the instruction at fault did not happen */
@@ -289,6 +343,7 @@ leave:
 #undef ROW_END
 #undef BEFORE_LOAD
 #undef BEFORE_STORE
+#undef RETIRE
 #undef WATCH
 #undef SPEND
 #undef GO
@@ -298,7 +353,9 @@ leave:
 #undef B
 #undef IMM
 #undef SIGNED
+#undef WRITE
 #undef ALU
+#undef FIND
 #undef BRANCH
 #undef LOAD
 #undef STORE

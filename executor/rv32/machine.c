@@ -1,18 +1,9 @@
 #include "executor/rv32/machine.h"
 
 #include "base/core/assert.h"
-#include "executor/rv32/calls.h"
-#include "executor/rv32/slice.h"
+#include "executor/rv32/loop_parts.h"
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "guest memory is used in place");
-
-/* Operations that exist only in the decoded text. */
-enum {
-    LOOP_END = RV32_OP_COUNT, /* one past the text */
-    LOOP_JAL_OUT,             /* a jump whose target is not an instruction; imm in bytes */
-    LOOP_BRANCH_OUT,          /* the same for a branch; rd = the branch's operation */
-    LOOP_OP_COUNT,
-};
 
 _Static_assert(LOOP_OP_COUNT == sizeof((struct rv32_meter *)0)->ops / sizeof(uint64_t), "counters");
 
@@ -23,18 +14,6 @@ _Static_assert(LOOP_OP_COUNT == sizeof((struct rv32_meter *)0)->ops / sizeof(uin
 static uint32_t round_up(uint32_t v)
 {
     return (v + 3) & ~UINT32_C(3);
-}
-
-static uint32_t rotate_right(uint32_t v, unsigned n)
-{
-    return v >> n | v << ((32 - n) & 31);
-}
-
-/* The sign is copied in; >> of a negative value is left to the implementation. */
-static uint32_t shift_right_signed(uint32_t v, uint32_t n)
-{
-    uint32_t fill = UINT32_C(0) - (v >> 31);
-    return (v ^ fill) >> n ^ fill;
 }
 
 /* ---- set-up */
@@ -155,30 +134,35 @@ uint8_t *rv32_memory_at(const struct rv32_machine *m, uint32_t address, uint64_t
     return NULL;
 }
 
-/* What the loop does beyond the zero region, and for every fault. */
-static __attribute__((noinline)) const uint8_t *slow_load(struct rv32_machine *m, uint32_t address,
-                                                          uint32_t len)
+__attribute__((noinline)) const uint8_t *rv32_slow_load(struct rv32_machine *m, uint32_t address,
+                                                        uint32_t len)
 {
     const uint8_t *p = NULL;
-    m->fault = address;
-    if (address % len != 0)
+    if (rv32_points_wait(m))
+        rv32_points_before_access(m, address);
+    if ((address & (len - 1)) != 0)
         m->stop = RV32_STOP_LOAD_ALIGN;
     else if ((p = rv32_memory_at(m, address, len, false)) == NULL)
         m->stop = RV32_STOP_LOAD;
+    if (p == NULL)
+        m->fault = address;
     return p;
 }
 
-static __attribute__((noinline)) uint8_t *slow_store(struct rv32_machine *m, uint32_t address,
-                                                     uint32_t len)
+__attribute__((noinline)) uint8_t *rv32_slow_store(struct rv32_machine *m, uint32_t address,
+                                                   uint32_t len)
 {
     uint8_t *p = NULL;
-    m->fault = address;
-    if (address % len != 0)
+    if (rv32_points_wait(m))
+        rv32_points_before_access(m, address);
+    if ((address & (len - 1)) != 0)
         m->stop = RV32_STOP_STORE_ALIGN;
     else if (m->strict != NULL && inside(address, len, RV32_INPUT_BASE, m->input_bytes))
         m->stop = RV32_STOP_STORE_INPUT;
     else if ((p = rv32_memory_at(m, address, len, true)) == NULL)
         m->stop = touches_text(m, address, len) ? RV32_STOP_STORE_TEXT : RV32_STOP_STORE;
+    if (p == NULL)
+        m->fault = address;
     return p;
 }
 
@@ -201,13 +185,19 @@ static inline void meter_store(struct rv32_meter *meter, uint32_t address, const
 
 void rv32_meter_words(struct rv32_machine *m, uint32_t address, uint32_t words, bool write)
 {
-    const uint8_t *at = rv32_memory_at(m, address, 4 * (uint64_t)words, false);
-    for (uint32_t i = 0; i < words; i++) {
-        if (write)
-            meter_store(m->meter, address + 4 * i, at + 4 * (size_t)i);
-        else
-            meter_use(m->meter, address + 4 * i, RV32_READ);
+    struct rv32_meter *meter = m->meter;
+    const uint32_t end = address + 4 * words;
+    for (uint32_t at = address; at < end; at = (at | (RV32_LINE_BYTES - 1)) + 1)
+        meter_use(meter, at, write ? RV32_WRITTEN : RV32_READ);
+    if (!write)
+        return;
+    const uint8_t *from = rv32_memory_at(m, address, 4 * (uint64_t)words, false);
+    struct rv32_undo *undo = meter->undo;
+    for (size_t i = 0; i < words; i++) {
+        undo[i].address = address + 4 * (uint32_t)i;
+        memcpy(&undo[i].word, from + 4 * i, sizeof undo->word);
     }
+    meter->undo += words;
 }
 
 void rv32_meter_undo(struct rv32_machine *m, struct rv32_meter *meter, struct rv32_undo *mark)
@@ -219,23 +209,6 @@ void rv32_meter_undo(struct rv32_machine *m, struct rv32_meter *meter, struct rv
 }
 
 /* ---- odds and ends of the loop */
-
-static void stop_jump(struct rv32_machine *m, uint32_t target)
-{
-    m->stop = target % 4 != 0 ? RV32_STOP_PC_ALIGN : RV32_STOP_PC;
-    m->fault = target;
-}
-
-/* The original word of a decoded instruction; 0 past the end of the text. */
-static uint32_t word_at(const struct rv32_machine *m, const struct rv32_insn *ip)
-{
-    uint32_t index = (uint32_t)(ip - m->code);
-    uint32_t word = 0;
-    if (index < m->text_words)
-        memcpy(&word, m->image + (m->text_address - RV32_IMAGE_BASE) + 4 * (size_t)index,
-               sizeof word);
-    return word;
-}
 
 static bool branch_taken(unsigned op, uint32_t a, uint32_t b)
 {
@@ -281,8 +254,9 @@ static struct rv32_insn restore(struct rv32_insn i, uint32_t word)
 static void watch_begin(const struct rv32_machine *m, const struct rv32_insn *ip, uint64_t clk,
                         struct rv32_row *row)
 {
-    *row = (struct rv32_row){
-        .clk = clk, .pc = m->text_address + 4 * (uint32_t)(ip - m->code), .word = word_at(m, ip)};
+    *row = (struct rv32_row){.clk = clk,
+                             .pc = m->text_address + 4 * (uint32_t)(ip - m->code),
+                             .word = fetched_word(m, ip)};
     row->insn = restore(*ip, row->word);
     row->rs1 = m->x[row->insn.rs1];
     row->rs2 = m->x[row->insn.rs2];
@@ -333,6 +307,7 @@ static void watch_call(const struct rv32_machine *m, struct rv32_watch *w, uint3
 /* Labels as values are a GNU extension; both compilers of the project have them. */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wpedantic"
+#define RV32_LOGGED 0
 #define RV32_WATCHED 0
 #define RV32_METERED 0
 #include "executor/rv32/loop.h"
@@ -348,10 +323,22 @@ static void watch_call(const struct rv32_machine *m, struct rv32_watch *w, uint3
 #undef RV32_WATCHED
 #pragma GCC diagnostic pop
 
+enum rv32_stop rv32_run(struct rv32_machine *m, uint64_t clk_end)
+{
+    struct rv32_points points;
+    rv32_points_begin(m, &points, NULL);
+    const enum rv32_stop stop = run_plain(m, clk_end);
+    rv32_points_end(m);
+    return stop;
+}
+
 enum rv32_stop rv32_run_metered(struct rv32_machine *m, uint64_t clk_end, struct rv32_meter *meter)
 {
+    struct rv32_points points;
     m->meter = meter;
+    rv32_points_begin(m, &points, NULL);
     enum rv32_stop stop = run_metered(m, clk_end, meter);
+    rv32_points_end(m);
     m->meter = NULL;
     meter->ops[RV32_BEQ] += meter->ops[LOOP_BRANCH_OUT];
     meter->ops[LOOP_BRANCH_OUT] = 0;

@@ -72,6 +72,7 @@ enum rv32_stop { RV32_STOP_LIST(RV32_STOP_ENUM) RV32_STOP_COUNT };
 
 struct rv32_link;
 struct rv32_meter;
+struct rv32_points;
 struct rv32_row;
 struct rv32_strict;
 
@@ -102,6 +103,7 @@ struct rv32_machine {
     uint32_t input_bytes;
 
     struct rv32_meter *meter;   /* during rv32_run_metered; otherwise NULL */
+    struct rv32_points *points; /* during a run that puts calls off (points.h); otherwise NULL */
     struct rv32_strict *strict; /* in a strict run (strict.h); otherwise NULL */
 };
 
@@ -192,6 +194,8 @@ struct rv32_watch {
                  bool done);
     /* Between the two, for each link; `rows` is 1 before a call that has any.  NULL: not wanted. */
     void (*link)(void *self, const struct rv32_link *link);
+    /* After a call on points has written its result, with m->slope.  NULL: not wanted. */
+    void (*points)(void *self, const struct rv32_machine *m);
     /* Executions per text word, [text_words]; NULL: not wanted. */
     uint64_t *counts;
     /* Finished calls per site; sites beyond site_cap are dropped and counted in sites_lost. */

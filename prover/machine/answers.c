@@ -67,13 +67,6 @@ bool prv_answers_record(struct prv_answers *a, const struct rv32_machine *m, uin
     return by->chip->record(a->traces[by->first], m, ts, rows, touch);
 }
 
-void prv_answers_finish(struct prv_answers *a, const struct rv32_machine *m)
-{
-    const struct answer *by = answer_to(m);
-    if (by->chip->finish != NULL)
-        by->chip->finish(a->traces[by->first], m);
-}
-
 uint32_t prv_answers_rows(const struct prv_answers *a, enum prv_riscv_table table)
 {
     const struct answer *by = &BY_TABLE[table];

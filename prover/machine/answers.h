@@ -20,9 +20,6 @@ TD_MUST_CHECK bool prv_answers_start(struct prv_answers *a,
 TD_MUST_CHECK bool prv_answers_record(struct prv_answers *a, const struct rv32_machine *m,
                                       uint32_t ts, uint32_t rows, const struct prv_touch *touch);
 
-/* Complete that record, once the emulator has run the call without a trap. */
-void prv_answers_finish(struct prv_answers *a, const struct rv32_machine *m);
-
 /* 0 for tables that answer no call. */
 uint32_t prv_answers_rows(const struct prv_answers *a, enum prv_riscv_table table);
 void prv_answers_fill(struct prv_records records, enum prv_riscv_table table, uint32_t *cells,

@@ -37,13 +37,6 @@ void air_numbered(struct air *air, struct air_x *out, const char *name, uint32_t
     }
 }
 
-void prv_touch_words(const struct prv_touch *touch, uint32_t *before, uint32_t address,
-                     uint32_t count, uint32_t ts)
-{
-    for (uint32_t i = 0; i < count; i++)
-        before[i] = touch->at(touch->self, address + 4 * i, ts);
-}
-
 bool prv_operand(uint32_t *out, const struct rv32_machine *m, uint32_t address, uint32_t words)
 {
     const uint8_t *p = rv32_memory_at(m, address, 4 * (uint64_t)words, false);

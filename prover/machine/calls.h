@@ -27,15 +27,18 @@ void air_numbered(struct air *air, struct air_x *out, const char *name, uint32_t
 
 /* ---- recording */
 
-/* Remembers that a word of memory is read or written at ts; returns when it was written before. */
+/* Remembers that `count` words from `address` on are read or written at ts, and gives the times at
+ * which they were written before. */
 struct prv_touch {
     void *self;
-    uint32_t (*at)(void *self, uint32_t address, uint32_t ts);
+    void (*words)(void *self, uint32_t *before, uint32_t address, uint32_t count, uint32_t ts);
 };
 
-/* Touch `count` words from `address` on at one time. */
-void prv_touch_words(const struct prv_touch *touch, uint32_t *before, uint32_t address,
-                     uint32_t count, uint32_t ts);
+static inline void prv_touch_words(const struct prv_touch *touch, uint32_t *before,
+                                   uint32_t address, uint32_t count, uint32_t ts)
+{
+    touch->words(touch->self, before, address, count, ts);
+}
 
 /* Copy an operand; false when the emulator is about to refuse it. */
 TD_MUST_CHECK bool prv_operand(uint32_t *out, const struct rv32_machine *m, uint32_t address,
@@ -49,8 +52,6 @@ struct call_chip {
      * A call that the emulator will refuse leaves nothing. */
     bool (*record)(void *trace, const struct rv32_machine *m, uint32_t ts, uint32_t rows,
                    const struct prv_touch *touch);
-    /* Add what the emulator has computed for that call: m as it is after.  NULL: nothing. */
-    void (*finish)(void *trace, const struct rv32_machine *m);
     uint32_t (*rows)(const void *trace, uint32_t table);
     /* What the rows follow from; it lives as long as the trace. */
     struct prv_records (*records)(const void *trace, uint32_t table);

@@ -96,11 +96,6 @@ void say_gap(struct air_x on, struct air_x ts, const struct air_x *columns);
 void say_access(struct air_x on, enum prv_space space, struct air_x address, struct air_x ts,
                 const struct air_x *columns, struct word before, struct word after);
 
-/* ---- what a row of the emulator becomes */
-
-/* The program table's view of an instruction at pc; op 0 where it cannot be executed. */
-void prv_decode(struct prv_step *out, const struct rv32_insn *insn, uint32_t pc);
-
 /* ---- chips: a description in NAME.c, and a row's cells in NAME_row.h */
 
 struct cpu_chip {

@@ -11,6 +11,7 @@
 #include "base/core/assert.h"
 #include "executor/rv32/slice.h"
 #include "prover/machine/calls.h"
+#include "prover/machine/decode.h"
 #include "prover/machine/mode.h"
 
 /* Bits, so that they make sets.  The first three have no funct3, and the last two have a funct7. */

@@ -1,4 +1,4 @@
-/* Each word's time of writing is remembered in its line's row, which a hash table finds. */
+/* Each word's time of writing is remembered in its line's row, which its number finds. */
 #include "prover/machine/record.h"
 
 #include <inttypes.h>
@@ -6,15 +6,15 @@
 #include <stdio.h>
 
 #include "base/host/mem.h"
-#include "executor/rv32/calls.h"
 #include "executor/rv32/link.h"
+#include "executor/rv32/loop_parts.h"
 #include "prover/machine/rows.h"
+#include "prover/machine/secp.h"
 
 #define A0 10u
 #define A7 17u
-#define CACHE_LINE_BYTES 64u
-#define PREFETCH_BYTES 1024u
-#define GOLDEN UINT32_C(0x9E3779B1) /* 2^32 over the golden ratio: spreads neighbours */
+#define INLINE static inline __attribute__((always_inline))
+#define PERIOD_CLKS (UINT32_C(1) << (REFRESH_LOG_PERIOD - 2))
 
 enum td_error prv_record_fail(struct prv_recorder *r, enum td_error error, const char *format, ...)
 {
@@ -28,13 +28,19 @@ enum td_error prv_record_fail(struct prv_recorder *r, enum td_error error, const
     return r->error;
 }
 
-static inline bool add_rows(struct prv_recorder *r, enum prv_riscv_table kind, uint32_t count)
+static __attribute__((cold, noinline)) void lack_rows(struct prv_recorder *r,
+                                                      enum prv_riscv_table kind)
+{
+    prv_record_fail(r, TD_E_LIMIT,
+                    "the segment needs more than the %" PRIu32
+                    " rows that its shape has for table %s",
+                    r->capacity[kind], r->machine->chips[kind].name);
+}
+
+INLINE bool add_rows(struct prv_recorder *r, enum prv_riscv_table kind, uint32_t count)
 {
     if (count > r->capacity[kind] - r->rows[kind]) {
-        prv_record_fail(r, TD_E_LIMIT,
-                        "the segment needs more than the %" PRIu32
-                        " rows that its shape has for table %s",
-                        r->capacity[kind], r->machine->chips[kind].name);
+        lack_rows(r, kind);
         return false;
     }
     r->rows[kind] += count;
@@ -48,88 +54,130 @@ bool prv_record_rows(struct prv_recorder *r, enum prv_riscv_table kind, uint32_t
 
 /* ---- times */
 
-/* The slot of this line; or the empty one where it belongs. */
-static uint32_t *slot_of(const struct prv_recorder *r, uint32_t number)
+static __attribute__((cold, noinline)) struct prv_line_row *lack_line(struct prv_recorder *r,
+                                                                      uint32_t address)
 {
-    uint32_t at = number * GOLDEN >> (32 - r->log_slots), mask = (UINT32_C(1) << r->log_slots) - 1;
-    while (r->slots[at] != 0 && r->lines[r->slots[at] - 1].number != number)
-        at = (at + 1) & mask;
-    return &r->slots[at];
+    prv_record_fail(r, TD_E_MALFORMED, "the segment touches 0x%08" PRIx32 " but lacks its line",
+                    address);
+    return r->lines; /* there will be no trace */
 }
 
-static uint32_t renew(struct prv_line_row *line, uint32_t word, uint32_t ts)
+/* Place 0 is the registers' first line, at which no address of memory lies. */
+INLINE struct prv_line_row *line_at(struct prv_recorder *r, uint32_t address)
 {
-    uint32_t before = line->last[word];
-    line->last[word] = ts;
+    const uint32_t place = r->places[address / PRV_LINE_BYTES % PRV_TREE_LINES];
+    return place != 0 ? &r->lines[place] : lack_line(r, address);
+}
+
+/* Returns the time before. */
+INLINE uint32_t renew(uint32_t *time, uint32_t ts)
+{
+    const uint32_t before = *time;
+    *time = ts;
     return before;
 }
 
-/* The time the word was written, replaced by ts. */
-static uint32_t touch(void *self, uint32_t address, uint32_t ts)
+INLINE uint32_t touch(struct prv_recorder *r, uint32_t address, uint32_t ts)
 {
-    struct prv_recorder *r = self;
-    const uint32_t number = address / PRV_LINE_BYTES;
-    uint32_t *place = &r->recent[number % PRV_RECENT_LINES];
-    if (r->lines[*place].number != number) {
-        const uint32_t slot = *slot_of(r, number);
-        if (slot == 0) {
-            prv_record_fail(r, TD_E_MALFORMED,
-                            "the segment touches 0x%08" PRIx32 " but lacks its line", address);
-            return 0;
-        }
-        *place = slot - 1;
+    return renew(&line_at(r, address)->last[address % PRV_LINE_BYTES / 4], ts);
+}
+
+static void touch_words(void *self, uint32_t *before, uint32_t address, uint32_t count, uint32_t ts)
+{
+    for (uint32_t i = 0; i < count;) {
+        uint32_t *last = line_at(self, address + 4 * i)->last;
+        for (uint32_t k = (address / 4 + i) % PRV_LINE_WORDS; k < PRV_LINE_WORDS && i < count; k++)
+            before[i++] = renew(&last[k], ts);
     }
-    return renew(&r->lines[*place], address % PRV_LINE_BYTES / 4, ts);
 }
 
 /* The refreshes that are due before ts; the register has had `value` since its last access. */
 static void refresh(struct prv_recorder *r, uint32_t index, uint32_t ts, uint32_t value)
 {
-    struct prv_line_row *line = &r->lines[index / PRV_LINE_WORDS];
     for (uint32_t *period = &r->periods[index]; prv_refresh_time(*period) < ts; ++*period) {
-        uint32_t before = renew(line, index % PRV_LINE_WORDS, prv_refresh_time(*period));
+        uint32_t before = renew(&r->times[index], prv_refresh_time(*period));
         r->refreshes[REGISTERS * *period + index] = (struct prv_refresh){before, value};
     }
 }
 
-static inline uint32_t touch_register(struct prv_recorder *r, uint32_t index, uint32_t ts,
-                                      uint32_t value)
+static void refresh_all(struct prv_recorder *r)
 {
-    refresh(r, index, ts, value);
-    return renew(&r->lines[index / PRV_LINE_WORDS], index % PRV_LINE_WORDS, ts);
+    for (uint32_t i = 0; i < REGISTERS; i++)
+        refresh(r, i, 4 * (uint32_t)r->m.clk, r->m.x[i]);
+}
+
+INLINE uint32_t touch_register(struct prv_recorder *r, uint32_t index, uint32_t ts, uint32_t value)
+{
+    if (prv_refresh_time(r->periods[index]) < ts)
+        refresh(r, index, ts, value);
+    return renew(&r->times[index], ts);
 }
 
 /* ---- instructions and calls */
 
-static void record_step(struct prv_recorder *r, struct prv_step *s, enum prv_riscv_table table,
-                        const struct rv32_row *row)
+INLINE struct prv_step *staged_of(struct prv_recorder *r, enum prv_riscv_table table)
 {
-    bool immediate = (s->op & OP_IMMEDIATE) != 0, store = false;
-    uint32_t kind = s->op % OP_IMMEDIATE;
+    const bool user = table >= PRV_TABLE_USER_ALU;
+    return r->staged[user][table - (user ? PRV_TABLE_USER_ALU : PRV_TABLE_ALU)];
+}
 
-    s->ts = (uint32_t)row->clk * 4;
-    s->a = row->rs1;
-    s->address = s->a + (uint32_t)row->insn.imm;
-    s->b = immediate ? s->imm : row->rs2;
-    s->rd_before = row->rd_before;
-    s->rd_after = row->rd_after;
-    if (s->rd == REGISTER_SINK) {
-        s->rd_before = r->sink;
-        s->rd_after = r->sink = r->m.x[REGISTER_SINK];
+/* The table's last `count` steps go to the log, which is far larger than any cache. */
+static __attribute__((noinline)) void put_staged(struct prv_recorder *r, enum prv_riscv_table table,
+                                                 uint32_t count)
+{
+    td_mem_stream(r->steps[table] + r->rows[table] - count, staged_of(r, table),
+                  count * sizeof(struct prv_step));
+}
+
+/* `is_fresh`: no register has a refresh due. */
+INLINE uint32_t touch_operand(struct prv_recorder *r, bool is_fresh, uint32_t index, uint32_t ts,
+                              uint32_t value)
+{
+    return is_fresh ? renew(&r->times[index], ts) : touch_register(r, index, ts, value);
+}
+
+INLINE void record_step(struct prv_recorder *r, const struct rv32_row *row, bool is_fresh)
+{
+    const enum prv_riscv_table original = prv_table_of_op(row->insn.op);
+    const enum prv_riscv_table table = prv_table_of_row(row);
+    struct prv_step s;
+
+    if (!add_rows(r, table, 1))
+        return;
+    const uint32_t place = (r->rows[table] - 1) % PRV_STAGED_STEPS;
+    prv_decode(&s, &row->insn, row->pc);
+    const bool immediate = (s.op & OP_IMMEDIATE) != 0;
+    const uint32_t kind = s.op % OP_IMMEDIATE;
+    s.ts = (uint32_t)row->clk * 4;
+    s.a = row->rs1;
+    s.address = s.a + (uint32_t)row->insn.imm;
+    s.b = immediate ? s.imm : row->rs2;
+    s.rd_before = row->rd_before;
+    s.rd_after = row->rd_after;
+    s.before[0] = touch_operand(r, is_fresh, s.rs1, s.ts, s.a);
+    if (original == PRV_TABLE_WORD || original == PRV_TABLE_SUBWORD) {
+        s.mem_before = row->mem_before;
+        s.mem_after = row->mem_after;
+        s.before[2] = touch(r, row->address, s.ts + 2);
+    } else if (!immediate && original != PRV_TABLE_JUMP) {
+        s.before[1] = touch_operand(r, is_fresh, s.rs2, s.ts + 1, s.b);
     }
-    s->before[0] = touch_register(r, s->rs1, s->ts, s->a);
-    if (table == PRV_TABLE_WORD || table == PRV_TABLE_SUBWORD) {
-        store = kind == OP_SW || kind == OP_SB || kind == OP_SH;
-        s->mem_before = row->mem_before;
-        s->mem_after = row->mem_after;
-        s->before[2] = touch(r, row->address, s->ts + 2);
-    } else if (!immediate && table != PRV_TABLE_JUMP) {
-        s->before[1] = touch_register(r, s->rs2, s->ts + 1, s->b);
+    if (kind == OP_SW || kind == OP_SB || kind == OP_SH) {
+        s.rd_before = s.rd_after = row->rs2;
+    } else if (!is_fresh && s.rd == REGISTER_SINK) {
+        s.rd_before = r->sink;
+        s.rd_after = r->sink = r->m.x[REGISTER_SINK];
     }
-    if (store)
-        s->rd_before = s->rd_after = row->rs2;
     if (kind != OP_BEQ && kind != OP_BLT)
-        s->before[3] = touch_register(r, s->rd, s->ts + 3, s->rd_before);
+        s.before[3] = touch_operand(r, is_fresh, s.rd, s.ts + 3, s.rd_before);
+    if (row->user) {
+        s.code = r->m.context.code;
+        s.base = r->m.context.base;
+        s.pages = r->m.context.pages & 0xFFFu;
+    }
+    staged_of(r, table)[place] = s;
+    if (place == PRV_STAGED_STEPS - 1)
+        put_staged(r, table, PRV_STAGED_STEPS);
 }
 
 static void record_fetch(struct prv_recorder *r, const struct rv32_row *row)
@@ -169,47 +217,34 @@ static void record_enter(struct prv_recorder *r, const struct rv32_row *row)
                             .from = r->m.context};
     memcpy(&e->to, rv32_memory_at(&r->m, e->tp, sizeof e->to, false), sizeof e->to);
     e->tp_before = touch_register(r, EXEC_REG_TP, e->ts, e->tp);
-    prv_touch_words(&(struct prv_touch){r, touch}, e->before, e->tp, RV32_CONTEXT_WORDS, e->ts + 2);
-}
-
-/* The log is far larger than any cache, and stores that miss soon stall all others. */
-static void prefetch_step(const struct prv_step *step)
-{
-    const uintptr_t ahead = (uintptr_t)step + PREFETCH_BYTES;
-    __builtin_prefetch((const void *)ahead, 1);
-    __builtin_prefetch((const void *)(ahead + CACHE_LINE_BYTES), 1);
+    touch_words(r, e->before, e->tp, RV32_CONTEXT_WORDS, e->ts + 2);
 }
 
 static void on_row(void *self, const struct rv32_row *row)
 {
     struct prv_recorder *r = self;
-    const enum prv_riscv_table original = prv_table_of_op(row->insn.op);
-    const enum prv_riscv_table table = original + (row->user ? PRV_TABLE_USER : 0);
+    const enum prv_riscv_table table = prv_table_of_row(row);
     /* A slice can outlast the segment's clocks, and with them its refreshes. */
-    if (r->error != TD_OK || row->clk >= r->clk_end || table == PRV_TABLE_ECALL ||
-        !add_rows(r, table, 1))
+    if (r->error != TD_OK || row->clk >= r->clk_end || table == PRV_TABLE_ECALL)
         return;
-    if (table == PRV_TABLE_ENTER) {
+    if (table != PRV_TABLE_ENTER)
+        record_step(r, row, false);
+    else if (add_rows(r, table, 1))
         record_enter(r, row);
-        return;
-    }
-    struct prv_step *step = &r->steps[table][r->rows[table] - 1];
-    prefetch_step(step);
-    prv_decode(step, &row->insn, row->pc);
-    record_step(r, step, original, row);
-    if (row->user) {
-        step->code = r->m.context.code;
-        step->base = r->m.context.base;
-        step->pages = r->m.context.pages & 0xFFFu;
+    if (row->user && r->error == TD_OK)
         record_fetch(r, row);
-    }
+}
+
+INLINE void log_row(void *self, const struct rv32_row *row)
+{
+    record_step(self, row, true);
 }
 
 /* What the call's own table needs.  Operands that the emulator is about to refuse are left alone:
  * there will be no trace. */
 static void record_call(struct prv_recorder *r, const struct prv_ecall *e)
 {
-    const struct prv_touch touched = {r, touch};
+    const struct prv_touch touched = {r, touch_words};
     uint32_t output[RV32_OUTPUT_WORDS];
 
     if (e->number != TD_CHIP_HALT) {
@@ -218,6 +253,13 @@ static void record_call(struct prv_recorder *r, const struct prv_ecall *e)
     } else if (prv_operand(output, &r->m, e->arguments[0], RV32_OUTPUT_WORDS)) {
         prv_touch_words(&touched, r->output_before, e->arguments[0], RV32_OUTPUT_WORDS, e->ts + 4);
     }
+}
+
+static void on_points(void *self, const struct rv32_machine *m)
+{
+    struct prv_recorder *r = self;
+    if (r->error == TD_OK)
+        prv_secp_finish(r->answers.traces[PRV_TABLE_SECP], m);
 }
 
 static void on_call(void *self, const struct rv32_machine *m, uint32_t number, uint32_t rows,
@@ -231,15 +273,13 @@ static void on_call(void *self, const struct rv32_machine *m, uint32_t number, u
     if (done) {
         if (rv32_call_has_links(number)) /* its rows are known only now */
             r->ecalls[r->rows[PRV_TABLE_ECALL] - 1].rows = rows;
-        else if (number != TD_CHIP_HALT)
-            prv_answers_finish(&r->answers, m);
         return;
     }
     if (!prv_record_rows(r, PRV_TABLE_ECALL, 1))
         return;
     prv_call_use(&use, m, rows);
     for (uint32_t t = 0; t < PRV_TABLE_ALU; t++) {
-        if (!prv_record_rows(r, t, use.rows[t]))
+        if (!add_rows(r, t, use.rows[t]))
             return;
     }
     struct prv_ecall *e = &r->ecalls[r->rows[PRV_TABLE_ECALL] - 1];
@@ -347,17 +387,11 @@ static void *room_for(const struct prv_recorder *r, bool *good, struct td_arena 
     return at;
 }
 
-/* The arena may hold an earlier log.  Rows are written whole; only lines and slots begin as zeros.
- */
+/* The arena may hold an earlier log.  Rows are written whole; only lines begin as zeros. */
 static bool log_new(struct prv_recorder *r, struct td_arena *arena)
 {
-    const size_t lines = r->rows[PRV_TABLE_LINE];
-    while (UINT32_C(1) << r->log_slots < 2 * lines)
-        r->log_slots++;
-    r->lines = TD_ARENA_NEW(arena, struct prv_line_row, lines);
-    r->slots = TD_ARENA_NEW(arena, uint32_t, (size_t)1 << r->log_slots);
-
-    bool good = r->lines != NULL && r->slots != NULL;
+    r->lines = TD_ARENA_NEW(arena, struct prv_line_row, r->rows[PRV_TABLE_LINE]);
+    bool good = r->lines != NULL;
     for (uint32_t t = PRV_TABLE_ALU; t < PRV_TABLE_COUNT; t++)
         if (prv_table_has_steps(t))
             r->steps[t] = room_for(r, &good, arena, t, sizeof(struct prv_step));
@@ -375,11 +409,13 @@ static bool machine_new(struct prv_recorder *r, struct td_arena *guest,
                         const struct rv32_program *program, uint32_t input_bytes)
 {
     size_t footprint = rv32_footprint(program, RV32_RAM_BYTES_MAX);
-    if (td_mem_arena_new(guest, footprint + 2 * (size_t)input_bytes + 128) != TD_OK)
+    const size_t place_bytes = PRV_TREE_LINES * sizeof *r->places;
+    if (td_mem_arena_new(guest, footprint + 2 * (size_t)input_bytes + place_bytes + 256) != TD_OK)
         return false;
     void *memory = td_arena_get(guest, footprint, 64);
     uint8_t *input = td_arena_get(guest, input_bytes, 64);
     r->fetched = td_arena_get(guest, input_bytes, 64);
+    r->places = td_arena_get(guest, place_bytes, 64);
     return rv32_init(&r->m, program, memory, RV32_RAM_BYTES_MAX, input, input_bytes) == TD_OK;
 }
 
@@ -413,7 +449,7 @@ static enum td_error load_line(struct prv_recorder *r, uint32_t row, const struc
         r->lines[row].first[k] = r->lines[row].final[k] = line->words[k];
     }
     r->lines[row].number = line->number;
-    *slot_of(r, line->number) = row + 1;
+    r->places[line->number] = row;
     return TD_OK;
 }
 
@@ -430,9 +466,45 @@ static void read_final_words(struct prv_recorder *r)
 
 /* ---- the run */
 
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wpedantic" /* labels as values */
+#define RV32_LOGGED 1
+#define RV32_WATCHED 0
+#define RV32_METERED 0
+#include "executor/rv32/loop.h"
+#pragma GCC diagnostic pop
+
+/* The fast loop runs up to the instruction in which the next refresh falls. That one is watched,
+ * and so is whatever else it stops at. */
+static enum rv32_stop run_clocks(struct prv_recorder *r)
+{
+    struct rv32_watch watch = {
+        .self = r, .row = on_row, .call = on_call, .link = on_link, .points = on_points};
+    struct rv32_machine *m = &r->m;
+    struct rv32_points points;
+    enum rv32_stop stop = RV32_STOP_LIMIT;
+
+    while (stop == RV32_STOP_LIMIT && m->clk < r->clk_end && r->error == TD_OK) {
+        const uint64_t due = (m->clk + PERIOD_CLKS - 1) / PERIOD_CLKS * PERIOD_CLKS;
+        refresh_all(r);
+        rv32_points_begin(m, &points, &watch);
+        if (!r->is_plain)
+            stop = run_logged(m, due < r->clk_end ? due : r->clk_end, &watch);
+        rv32_points_end(m);
+        r->sink = m->x[REGISTER_SINK];
+        /* A call waits until the limit leaves room for its rows. */
+        const uint64_t clk = m->clk;
+        for (uint64_t end = clk + 1; stop == RV32_STOP_LIMIT && m->clk == clk; end++) {
+            if (end > r->clk_end)
+                return stop;
+            stop = rv32_run_watched(m, end, &watch);
+        }
+    }
+    return stop;
+}
+
 static enum td_error run(struct prv_recorder *r, const struct prv_segment *s)
 {
-    struct rv32_watch watch = {.self = r, .row = on_row, .call = on_call, .link = on_link};
     uint64_t clk_end = (uint64_t)RV32_CLK_FIRST + s->clocks;
 
     for (uint32_t i = 0; i < s->line_count; i++) {
@@ -441,8 +513,12 @@ static enum td_error run(struct prv_recorder *r, const struct prv_segment *s)
     }
     r->m.pc = s->pc_in;
     r->clk_end = clk_end;
-    r->sink = r->m.x[REGISTER_SINK];
-    enum rv32_stop stop = rv32_run_watched(&r->m, clk_end, &watch);
+    const enum rv32_stop stop = run_clocks(r);
+    for (uint32_t t = PRV_TABLE_ALU; t < PRV_TABLE_COUNT; t = prv_next_kind(t)) {
+        if (prv_table_has_steps(t))
+            put_staged(r, t, r->rows[t] % PRV_STAGED_STEPS);
+    }
+    td_mem_stream_end();
     if (stop != RV32_STOP_HALT && stop != RV32_STOP_LIMIT)
         return prv_record_fail(r, TD_E_MALFORMED,
                                "the segment traps: %s, 0x%08" PRIx32 " at pc 0x%08" PRIx32,
@@ -454,8 +530,9 @@ static enum td_error run(struct prv_recorder *r, const struct prv_segment *s)
                                : r->m.clk > clk_end   ? "inside a slice or call that returns"
                                                       : "inside the call",
                                r->m.pc);
+    refresh_all(r);
     for (uint32_t i = 0; i < REGISTERS; i++)
-        refresh(r, i, 4 * (uint32_t)clk_end, r->m.x[i]);
+        r->lines[i / PRV_LINE_WORDS].last[i % PRV_LINE_WORDS] = r->times[i];
     for (struct prv_fetch *f = r->fetches; f < r->fetches + r->rows[PRV_TABLE_FETCH]; f++) {
         f->length_before = touch_code(r, rv32_length_address(f->code), f->length);
         f->word_before = touch_code(r, rv32_text_address(f->code, f->pc), f->word);

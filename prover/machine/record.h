@@ -8,23 +8,25 @@
 #include "prover/machine/refresh.h"
 #include "prover/machine/segment.h"
 
-#define PRV_RECENT_LINES 1024u
+#define PRV_STAGED_STEPS 16u /* whole cache lines; those of all tables fit the first cache */
 
 struct prv_ecall {
     uint32_t ts, pc, number, rows, arguments[4];
     uint32_t before[5]; /* a7, a0 .. a3 */
 };
 
-/* Starts as zeros, but for `machine` and `text`. */
+/* Starts as zeros, but for `machine`, `text` and `is_plain`. */
 struct prv_recorder {
     const struct prv_riscv *machine;
     char *text;          /* [PRV_TRACE_TEXT_BYTES]: of the first error */
+    bool is_plain;       /* for tests: all rows come from rv32_run_watched */
     enum td_error error; /* the first */
 
     struct rv32_machine m; /* its memory is gone once the run has ended */
     uint32_t *fetched;     /* in that memory, by prv_fetch_place: 1 + its latest row; 0: none */
+    uint32_t *places;      /* there too, by a line's number: its place in `lines`, or 0 */
     uint64_t clk_end;
-    uint32_t sink; /* register 32 before the instruction at hand */
+    uint32_t sink; /* register 32 before the instruction at hand, in a watched run */
     uint32_t rows[PRV_TABLE_COUNT], capacity[PRV_TABLE_COUNT];
 
     /* The log, in the caller's arena. */
@@ -35,12 +37,12 @@ struct prv_recorder {
     struct prv_fetch *fetches;
     struct prv_refresh *refreshes;
     uint32_t periods[REGISTERS]; /* of each register's next refresh */
+    uint32_t times[REGISTERS];   /* of its last access */
     struct prv_answers answers;
     uint32_t output_before[RV32_OUTPUT_WORDS];
     struct prv_line_row *lines; /* as the segment has them */
-    uint32_t *slots; /* by a hash of its number: 1 + a line's place; half at least are 0 */
-    uint32_t log_slots;
-    uint32_t recent[PRV_RECENT_LINES]; /* by its number's low bits: a line's place, or another's */
+    /* The latest steps of the guest's tables and the user mode's, on their way to the log. */
+    alignas(64) struct prv_step staged[2][PRV_TABLE_KINDS - PRV_TABLE_ALU][PRV_STAGED_STEPS];
 };
 
 /* Check the segment but for its kept nodes, before anything is sized by it.  Errors as

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/core/assert.h"
+#include "prover/machine/decode.h"
 #include "prover/machine/ecall.h"
 #include "prover/machine/enter.h"
 #include "prover/machine/fetch.h"

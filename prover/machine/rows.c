@@ -8,35 +8,6 @@
 
 #define POINT_WORDS (2 * NUMBER_WORDS)
 
-enum prv_riscv_table prv_table_of_op(unsigned op)
-{
-    /* The program table, 0, stands for none. */
-    static const uint8_t TABLES[RV32_OP_COUNT] = {
-        [RV32_LUI] = PRV_TABLE_ADDI,      [RV32_AUIPC] = PRV_TABLE_ADDI,
-        [RV32_ADDI] = PRV_TABLE_ADDI,     [RV32_ADD] = PRV_TABLE_ALU,
-        [RV32_SUB] = PRV_TABLE_ALU,       [RV32_XORI] = PRV_TABLE_BITWISE,
-        [RV32_ORI] = PRV_TABLE_BITWISE,   [RV32_ANDI] = PRV_TABLE_BITWISE,
-        [RV32_XOR] = PRV_TABLE_BITWISE,   [RV32_OR] = PRV_TABLE_BITWISE,
-        [RV32_AND] = PRV_TABLE_BITWISE,   [RV32_SLLI] = PRV_TABLE_SHIFT,
-        [RV32_SRLI] = PRV_TABLE_SHIFT,    [RV32_SRAI] = PRV_TABLE_SHIFT,
-        [RV32_SLL] = PRV_TABLE_SHIFT,     [RV32_SRL] = PRV_TABLE_SHIFT,
-        [RV32_SRA] = PRV_TABLE_SHIFT,     [RV32_SLTI] = PRV_TABLE_COMPARE,
-        [RV32_SLTIU] = PRV_TABLE_COMPARE, [RV32_SLT] = PRV_TABLE_COMPARE,
-        [RV32_SLTU] = PRV_TABLE_COMPARE,  [RV32_BEQ] = PRV_TABLE_BRANCH,
-        [RV32_BNE] = PRV_TABLE_BRANCH,    [RV32_BLT] = PRV_TABLE_COMPARE,
-        [RV32_BGE] = PRV_TABLE_COMPARE,   [RV32_BLTU] = PRV_TABLE_COMPARE,
-        [RV32_BGEU] = PRV_TABLE_COMPARE,  [RV32_JAL] = PRV_TABLE_JUMP,
-        [RV32_JALR] = PRV_TABLE_JUMP,     [RV32_LW] = PRV_TABLE_WORD,
-        [RV32_SW] = PRV_TABLE_WORD,       [RV32_LB] = PRV_TABLE_SUBWORD,
-        [RV32_LBU] = PRV_TABLE_SUBWORD,   [RV32_LH] = PRV_TABLE_SUBWORD,
-        [RV32_LHU] = PRV_TABLE_SUBWORD,   [RV32_SB] = PRV_TABLE_SUBWORD,
-        [RV32_SH] = PRV_TABLE_SUBWORD,    [RV32_MUL] = PRV_TABLE_MUL,
-        [RV32_MULH] = PRV_TABLE_MUL,      [RV32_MULHSU] = PRV_TABLE_MUL,
-        [RV32_MULHU] = PRV_TABLE_MUL,     [RV32_ECALL] = PRV_TABLE_ECALL,
-        [RV32_ENTER] = PRV_TABLE_ENTER};
-    return op < RV32_OP_COUNT && TABLES[op] != 0 ? TABLES[op] : PRV_TABLE_COUNT;
-}
-
 /* The next argument is the address of an operand. */
 static void add_operand(struct prv_call_use *use, const struct rv32_machine *m, uint32_t words,
                         bool written)

@@ -6,11 +6,8 @@
 #pragma once
 
 #include "executor/rv32/slice.h"
+#include "prover/machine/decode.h"
 #include "prover/machine/riscv.h"
-
-/* The table in which an instruction (enum rv32_op) has its one row; PRV_TABLE_COUNT when it cannot
- * be executed. */
-enum prv_riscv_table prv_table_of_op(unsigned op);
 
 static inline enum prv_riscv_table prv_table_of_row(const struct rv32_row *row)
 {

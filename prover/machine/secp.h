@@ -55,7 +55,11 @@ struct prv_secp_call {
 
 struct prv_secp_trace {
     struct prv_secp_call *calls;
-    uint32_t call_count, cap;
+    uint32_t call_count, finished_count, cap;
 };
+
+/* Completes the oldest record that lacks its result, which the emulator has just written. The slope
+ * costs an inversion, so it is taken from there. */
+void prv_secp_finish(struct prv_secp_trace *t, const struct rv32_machine *m);
 
 extern const struct call_chip PRV_CALL_SECP; /* its trace: a prv_secp_trace */

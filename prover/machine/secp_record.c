@@ -69,11 +69,10 @@ static bool record(void *trace, const struct rv32_machine *m, uint32_t ts, uint3
     return true;
 }
 
-/* The slope costs an inversion, so it is taken from the emulator. */
-static void finish(void *trace, const struct rv32_machine *m)
+void prv_secp_finish(struct prv_secp_trace *t, const struct rv32_machine *m)
 {
-    struct prv_secp_trace *t = trace;
-    struct prv_secp_call *c = &t->calls[t->call_count - 1];
+    TD_ASSERT(t->finished_count < t->call_count);
+    struct prv_secp_call *c = &t->calls[t->finished_count++];
     const bool written =
         prv_operand(c->numbers[SECP_X3], m, c->arguments[0], NUMBER_WORDS) &&
         prv_operand(c->numbers[SECP_Y3], m, c->arguments[0] + SECP_BYTES, NUMBER_WORDS);
@@ -109,9 +108,5 @@ static struct prv_records records_of(const void *trace, uint32_t table)
     return (struct prv_records){t->calls, rows_of(t, table), sizeof *t->calls};
 }
 
-const struct call_chip PRV_CALL_SECP = {.start = start,
-                                        .record = record,
-                                        .finish = finish,
-                                        .rows = rows_of,
-                                        .records = records_of,
-                                        .fill = fill};
+const struct call_chip PRV_CALL_SECP = {
+    .start = start, .record = record, .rows = rows_of, .records = records_of, .fill = fill};

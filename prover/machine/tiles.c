@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/host/mem.h"
+
 #define TILE_STRIDE ((size_t)PRV_TILE_ROWS + 16u) /* an odd number of cache lines */
 #define TASK_ROWS (16u * PRV_TILE_ROWS)           /* filled at once by a thread */
 
@@ -25,8 +27,10 @@ static void fill_task(void *ctx, size_t task)
         memset(tile, 0, f->width * TILE_STRIDE * sizeof *tile);
         f->fill(f->self, tile, TILE_STRIDE, first, count);
         for (uint32_t c = 0; c < f->width; c++)
-            memcpy(f->cells + c * f->stride + first, tile + c * TILE_STRIDE, count * sizeof *tile);
+            td_mem_stream(f->cells + c * f->stride + first, tile + c * TILE_STRIDE,
+                          count * sizeof *tile);
     }
+    td_mem_stream_end();
 }
 
 void prv_fill_tiles(uint32_t *cells, size_t stride, uint32_t width, uint32_t rows,

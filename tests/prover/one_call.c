@@ -5,6 +5,7 @@
 #include "base/host/mem.h"
 #include "executor/rv32/calls.h"
 #include "prover/air/check.h"
+#include "prover/machine/secp.h"
 #include "tests/prover/run.h"
 
 enum { A0 = 10, A7 = 17 };
@@ -25,12 +26,13 @@ uint32_t *one_call_word(struct one_call *c, uint32_t address)
     return (uint32_t *)(void *)(c->box.m.ram + (address - RV32_RAM_BASE));
 }
 
-static uint32_t touch(void *self, uint32_t address, uint32_t ts)
+static void touch(void *self, uint32_t *before, uint32_t address, uint32_t count, uint32_t ts)
 {
-    struct one_call *c = self;
-    uint32_t *at = &c->times[(address - RV32_RAM_BASE) / 4], before = *at;
-    *at = ts;
-    return before;
+    uint32_t *times = &((struct one_call *)self)->times[(address - RV32_RAM_BASE) / 4];
+    for (uint32_t i = 0; i < count; i++) {
+        before[i] = times[i];
+        times[i] = ts;
+    }
 }
 
 void one_call_record(struct one_call *c, const struct call_chip *chip, void *trace,
@@ -41,8 +43,8 @@ void one_call_record(struct one_call *c, const struct call_chip *chip, void *tra
     cr_assert_gt(rows, 0, "%s", rv32_stop_text(c->box.m.stop));
     cr_assert(chip->record(trace, &c->box.m, ONE_CALL_TS, rows, &touches));
     cr_assert(rv32_call_run(&c->box.m, NULL, &rows), "%s", rv32_stop_text(c->box.m.stop));
-    if (chip->finish != NULL)
-        chip->finish(trace, &c->box.m);
+    if (chip == &PRV_CALL_SECP)
+        prv_secp_finish(trace, &c->box.m);
     if (result != NULL)
         memcpy(result, one_call_word(c, c->box.m.x[A0]), 4 * result_words);
     box_close(&c->box);

@@ -1,5 +1,6 @@
 #include "tests/prover/user.h"
 
+#include "prover/machine/decode.h"
 #include "prover/machine/tables.h"
 
 #define TAKEN (TD_KB_P - 1)
