@@ -19,18 +19,13 @@
 
 enum prv_riscv_table prv_table_kind(enum prv_riscv_table table)
 {
-#define LAST(kind, count) {PRV_LAST_##kind, PRV_TABLE_##kind},
-    static const struct {
-        uint8_t last, kind;
-    } RUNS[] = {PRV_COPY_LIST(LAST)};
-#undef LAST
-    size_t run = 0;
+#define KIND(kind, count) [PRV_COPIES_##kind... PRV_LAST_##kind] = PRV_TABLE_##kind,
+    __extension__ static const uint8_t KINDS[PRV_TABLE_COUNT] = {PRV_COPY_LIST(KIND)};
+#undef KIND
     if (table < PRV_TABLE_COPIES)
         return prv_table_is_copy(table) ? table - PRV_TABLE_SECOND : table;
     TD_ASSERT(table < PRV_TABLE_COUNT);
-    while (RUNS[run].last < table)
-        run++;
-    return RUNS[run].kind;
+    return KINDS[table];
 }
 
 uint32_t prv_next_copy(uint32_t table)

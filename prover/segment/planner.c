@@ -9,6 +9,7 @@
 #include "prover/segment/run_tree.h"
 
 #define STEP_CLKS 256u /* between possible cuts: under a thousandth of a small segment */
+#define DIGIT_BITS 13u /* half of a line's number */
 #define ROWS_MAX (UINT32_C(1) << PRV_LOG_ROWS_MAX)
 
 struct shape {
@@ -46,6 +47,8 @@ struct candidates {
     uint32_t count;
     uint32_t capacity[PRV_TABLE_COUNT]; /* the least of theirs */
     struct shape grown;
+    uint64_t trusted_cost; /* below it `grown` is taken to be within the budget */
+    bool is_careful;       /* that stays 0 */
 };
 
 static bool fits(const uint32_t rows[PRV_TABLE_COUNT], const uint32_t capacity[PRV_TABLE_COUNT])
@@ -97,10 +100,17 @@ static void drop(const struct prv_planner *p, struct candidates *c, struct cut *
     c->count = count;
 }
 
+static uint64_t budget_of(const struct prv_planner *p)
+{
+    const uint64_t bytes = p->options.budget_bytes;
+    return bytes < PRV_BUDGET_BYTES_MAX ? bytes : PRV_BUDGET_BYTES_MAX;
+}
+
 /* Raise the heights of the kinds that have outgrown them.  False, and the shape is as it was: that
  * is beyond the tables or the budget. */
-static bool grow(const struct prv_planner *p, struct shape *shape, const uint32_t *rows)
+static bool grow(const struct prv_planner *p, struct candidates *c, const uint32_t *rows)
 {
+    struct shape *shape = &c->grown;
     struct shape next = *shape;
     for (uint32_t kind = 0; kind < PRV_TABLE_COUNT; kind = prv_next_kind(kind)) {
         if (rows[kind] <= shape->capacity[kind])
@@ -109,10 +119,16 @@ static bool grow(const struct prv_planner *p, struct shape *shape, const uint32_
             return false;
         next.capacity[kind] = prv_table_capacity(next.log_rows, kind);
     }
-    const uint64_t bytes = prv_catalogue_bytes(p->machine, next.log_rows);
-    if (bytes > p->options.budget_bytes || bytes > PRV_BUDGET_BYTES_MAX)
-        return false;
     next.cells = prv_heights_cost(p->machine, next.log_rows);
+    if (next.cells >= c->trusted_cost) {
+        const uint64_t bytes = prv_catalogue_bytes(p->machine, next.log_rows);
+        if (bytes > budget_of(p))
+            return false;
+        /* A shape grows thousands of times, and asking takes as long as a thousand clocks. Bytes
+         * grow about as the cost does, so half of the way to the budget is safe as a rule. */
+        if (!c->is_careful)
+            c->trusted_cost = next.cells + next.cells * (budget_of(p) - bytes) / bytes / 2;
+    }
     *shape = next;
     return true;
 }
@@ -123,7 +139,7 @@ static void overflow(const struct prv_planner *p, struct candidates *c, struct c
 {
     if (p->grows && before != NULL)
         offer(p, best, &c->grown, before);
-    const bool ends = p->grows && !grow(p, &c->grown, p->counter.rows);
+    const bool ends = p->grows && !grow(p, c, p->counter.rows);
     drop(p, c, best, ends ? NULL : p->counter.rows, before);
 }
 
@@ -136,10 +152,12 @@ static const struct shape *smallest(const struct candidates *c)
 }
 
 /* Run ahead from the segment's beginning.  TD_E_LIMIT when no shape holds the first step. */
-static enum td_error find_cut(struct prv_planner *p, struct cut *best, uint32_t step)
+static enum td_error find_cut(struct prv_planner *p, struct cut *best, uint32_t step,
+                              bool is_careful)
 {
     struct prv_counter *counter = &p->counter;
-    struct candidates c = {.count = p->shape_count, .grown = p->shapes[0]};
+    struct candidates c = {
+        .count = p->shape_count, .grown = p->shapes[0], .is_careful = is_careful};
     struct prv_point point;
     const struct prv_point *before = NULL;
     const uint32_t most = p->options.segment_clks;
@@ -166,12 +184,37 @@ static enum td_error find_cut(struct prv_planner *p, struct cut *best, uint32_t 
     return best->shape.cells != 0 ? TD_OK : TD_E_LIMIT;
 }
 
+static enum td_error find_cut_again(struct prv_planner *p, struct cut *best,
+                                    const struct prv_point *start, uint32_t step)
+{
+    prv_counter_rewind(&p->counter, start);
+    prv_counter_begin(&p->counter);
+    return find_cut(p, best, step, true);
+}
+
 /* ---- the segment up to a cut */
 
-static int by_number(const void *a, const void *b)
+/* One pass of a radix sort. */
+static void sort_by_digit(struct prv_line *to, const struct prv_line *from, uint32_t count,
+                          uint32_t shift)
 {
-    const struct prv_line *x = a, *y = b;
-    return (x->number > y->number) - (x->number < y->number);
+    uint32_t next[(1u << DIGIT_BITS) + 1] = {};
+    for (uint32_t i = 0; i < count; i++)
+        next[(from[i].number >> shift) % (1u << DIGIT_BITS) + 1]++;
+    for (uint32_t digit = 1; digit < 1u << DIGIT_BITS; digit++)
+        next[digit] += next[digit - 1];
+    for (uint32_t i = 0; i < count; i++)
+        to[next[(from[i].number >> shift) % (1u << DIGIT_BITS)]++] = from[i];
+}
+
+static void sort_lines(struct prv_planner *p, struct prv_line *lines, uint32_t count)
+{
+    static_assert(PRV_TREE_LINES == 1u << 2 * DIGIT_BITS);
+    const struct td_arena_mark mark = td_arena_mark(&p->scratch);
+    struct prv_line *other = td_arena_get(&p->scratch, count * sizeof *other, 4);
+    sort_by_digit(other, lines, count, 0);
+    sort_by_digit(lines, other, count, DIGIT_BITS);
+    td_arena_rewind(&p->scratch, mark);
 }
 
 /* The counter's figure is an upper bound: it cannot know which lines end as they began. */
@@ -241,8 +284,8 @@ static void make_segment(struct prv_planner *p, struct prv_planned *out, const s
     *out = (struct prv_planned){.index = p->index++, .shape = shape->number, .cycles = s.clocks};
     memcpy(s.log_rows, shape->log_rows, sizeof s.log_rows);
     size_t len = prv_segment_encoded_bytes(&s);
-    qsort(c->lines, s.line_count, sizeof *c->lines, by_number);
     td_arena_reset(&p->scratch);
+    sort_lines(p, c->lines, s.line_count);
     put_rows(p, out, &s);
 
     uint32_t *indices = td_arena_get(&p->scratch, s.kept_count * sizeof *indices, 4);
@@ -267,12 +310,12 @@ enum td_error prv_planner_next(struct prv_planner *p, struct prv_planned *out)
     TD_ASSERT(!p->ended);
     prv_counter_begin(&p->counter);
     prv_counter_mark(&p->counter, &start);
-    enum td_error err = find_cut(p, &cut, STEP_CLKS);
-    if (err == TD_E_LIMIT) {
-        prv_counter_rewind(&p->counter, &start);
-        prv_counter_begin(&p->counter);
-        err = find_cut(p, &cut, 1);
-    }
+    enum td_error err = find_cut(p, &cut, STEP_CLKS, false);
+    if (err == TD_OK && p->grows &&
+        prv_catalogue_bytes(p->machine, cut.shape.log_rows) > budget_of(p))
+        err = find_cut_again(p, &cut, &start, STEP_CLKS);
+    if (err == TD_E_LIMIT)
+        err = find_cut_again(p, &cut, &start, 1);
     if (err == TD_OK) {
         prv_counter_rewind(&p->counter, &cut.point);
         make_segment(p, out, &cut.shape, &start.m);

@@ -127,6 +127,20 @@ static void rehash(struct prv_run_tree *t, struct keeping *k, uint32_t count)
     }
 }
 
+/* Whether these lines begin with a whole block that is as it was. It has no kept node either. */
+static bool is_still_block(const struct prv_run_tree *t, const struct prv_line *lines,
+                           uint32_t count)
+{
+    if (count < BLOCK_LINES || lines->number % BLOCK_LINES != 0 ||
+        lines[BLOCK_LINES - 1].number != lines->number + BLOCK_LINES - 1)
+        return false;
+    const uint8_t *at = rv32_memory_at(t->m, lines->number * PRV_LINE_BYTES, BLOCK_BYTES, false);
+    bool is_still = at != NULL;
+    for (size_t i = 0; i < BLOCK_LINES && is_still; i++)
+        is_still = memcmp(lines[i].words, at + i * PRV_LINE_BYTES, PRV_LINE_BYTES) == 0;
+    return is_still;
+}
+
 void prv_run_tree_update(struct prv_run_tree *t, struct td_p2_digest *kept,
                          const uint32_t *kept_indices, uint32_t kept_count,
                          const struct prv_line *lines, uint32_t line_count)
@@ -142,8 +156,12 @@ void prv_run_tree_update(struct prv_run_tree *t, struct td_p2_digest *kept,
     }
     for (; at < kept_count; at++)
         kept[at] = *node_at(t, kept_indices[at]);
-    for (uint32_t i = 0; i < line_count; i++)
-        count = append(t->indices, count, BLOCKS + lines[i].number / BLOCK_LINES);
+    for (uint32_t i = 0; i < line_count;) {
+        if (is_still_block(t, lines + i, line_count - i))
+            i += BLOCK_LINES;
+        else
+            count = append(t->indices, count, BLOCKS + lines[i++].number / BLOCK_LINES);
+    }
     rehash(t, &k, count);
 }
 

@@ -32,9 +32,11 @@ struct td_p2_digest prv_run_tree_root(const struct prv_run_tree *t, uint32_t roo
 
 /* Take up what the machine has changed, and give the values of the kept nodes.
  *
- * lines         ascending: every line that changed since the last update, and any others
+ * lines         ascending: every line that changed since the last update, and any others, each with
+ *               the words that it had then
  * kept_indices  [kept_count], from prv_tree_kept of these lines
- * Cost          15 permutations for each block with one of the lines, and one for each node above
+ * Cost          15 permutations for each block with a changed line or a kept node, and one for each
+ *               node above
  */
 void prv_run_tree_update(struct prv_run_tree *t, struct td_p2_digest *kept,
                          const uint32_t *kept_indices, uint32_t kept_count,

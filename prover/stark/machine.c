@@ -4,23 +4,6 @@
 #include "prover/stark/checks.h"
 #include "prover/stark/packing.h"
 
-uint32_t prv_chip_width(const struct air_chip *chip, enum prv_tree tree)
-{
-    switch (tree) {
-    case PRV_FIXED:
-        return chip->fixed_count;
-    case PRV_MAIN:
-        return chip->main_count;
-    case PRV_BUS:
-        return air_bus_width(chip);
-    case PRV_QUOTIENT:
-        return PRV_QUOTIENT_WIDTH;
-    case PRV_TREE_COUNT:
-        break;
-    }
-    return 0;
-}
-
 uint32_t prv_chip_opened(const struct air_chip *chip)
 {
     return chip->fixed_count + chip->main_count + air_bus_width(chip) + PRV_QUOTIENT_WIDTH;

@@ -85,7 +85,22 @@ static inline uint32_t prv_shape_log_rows(const struct prv_shape *shape)
 }
 
 /* Columns of `tree` that the chip has. */
-uint32_t prv_chip_width(const struct air_chip *chip, enum prv_tree tree);
+static inline uint32_t prv_chip_width(const struct air_chip *chip, enum prv_tree tree)
+{
+    switch (tree) {
+    case PRV_FIXED:
+        return chip->fixed_count;
+    case PRV_MAIN:
+        return chip->main_count;
+    case PRV_BUS:
+        return air_bus_width(chip);
+    case PRV_QUOTIENT:
+        return PRV_QUOTIENT_WIDTH;
+    case PRV_TREE_COUNT:
+        break;
+    }
+    return 0;
+}
 
 /* Fill *out for these heights; false, and nothing to be relied on in *out, when the key, the set or
  * the rules above refuse them. */
