@@ -100,15 +100,23 @@ static void to_caller_time(const struct store_call *call, struct store_job *job)
 
 /* ---- artefacts */
 
-/* Before the transaction, which then holds no lock for the seconds that this may take. */
-static enum td_error hash_artefact(struct store_jobs *jobs, struct td_hash *hash,
-                                   struct td_bytes bytes, struct store_error *error)
+static enum td_error check_artefact(struct store_jobs *jobs, struct td_bytes bytes,
+                                    struct store_error *error)
 {
     if (bytes.len > STORE_JOB_BYTES_MAX)
         return store_fail(error, TD_E_LIMIT, jobs->name, "an input or proof of more than %u bytes",
                           STORE_JOB_BYTES_MAX);
-    td_keccak256(hash, bytes.ptr, bytes.len);
     return TD_OK;
+}
+
+/* Before the transaction, which then holds no lock for the seconds that this may take. */
+static enum td_error hash_artefact(struct store_jobs *jobs, struct td_hash *hash,
+                                   struct td_bytes bytes, struct store_error *error)
+{
+    const enum td_error err = check_artefact(jobs, bytes, error);
+    if (err == TD_OK)
+        td_keccak256(hash, bytes.ptr, bytes.len);
+    return err;
 }
 
 static struct store_call begin_with_artefact(struct store_jobs *jobs, const struct td_hash *hash,
@@ -256,12 +264,24 @@ enum td_error store_jobs_add_after(struct store_jobs *jobs, const struct td_hash
                                    struct store_error *error)
 {
     struct td_hash hash;
-    uint64_t found = 0;
     *id = 0;
-    enum td_error err = hash_artefact(jobs, &hash, input, error);
+    const enum td_error err = hash_artefact(jobs, &hash, input, error);
     if (err != TD_OK)
         return err;
-    struct store_call call = begin_with_artefact(jobs, &hash, input, error);
+    return store_jobs_add_hashed(jobs, key, kind, input, &hash, needs, count, now_ms, id, error);
+}
+
+enum td_error store_jobs_add_hashed(struct store_jobs *jobs, const struct td_hash *key,
+                                    uint32_t kind, struct td_bytes input,
+                                    const struct td_hash *hash, const uint64_t *needs, size_t count,
+                                    uint64_t now_ms, uint64_t *id, struct store_error *error)
+{
+    uint64_t found = 0;
+    *id = 0;
+    enum td_error err = check_artefact(jobs, input, error);
+    if (err != TD_OK)
+        return err;
+    struct store_call call = begin_with_artefact(jobs, hash, input, error);
     now_ms = store_call_clock(&call, now_ms);
     /* Looking first leaves no gap in the ids; a conflict is somebody who adds it just now. */
     if (find_key(&call, key) == 0)
@@ -270,7 +290,7 @@ enum td_error store_jobs_add_after(struct store_jobs *jobs, const struct td_hash
             "INSERT INTO jobs(key, kind, state, attempt, added, changed, lease_end, worker,"
             " reason, input) VALUES ($1, $2, 0, 0, $3, $3, 0, '', '', $4)"
             " ON CONFLICT (key) DO NOTHING RETURNING id",
-            SQL_WITH(SQL_HASH(key), SQL_NUMBER(kind), SQL_NUMBER(now_ms), SQL_HASH(&hash)));
+            SQL_WITH(SQL_HASH(key), SQL_NUMBER(kind), SQL_NUMBER(now_ms), SQL_HASH(hash)));
     if (found != 0) {
         insert_needs(&call, found, needs, count);
         store_legacy_hide_job(&call, found, kind, count);
@@ -278,7 +298,7 @@ enum td_error store_jobs_add_after(struct store_jobs *jobs, const struct td_hash
         err = store_call_end(&call);
     } else {
         found = find_key(&call, key);
-        err = end_as_known(&call, found, &hash);
+        err = end_as_known(&call, found, hash);
     }
     if (err == TD_OK || err == TD_E_EXISTS)
         *id = found;

@@ -138,6 +138,11 @@ TD_MUST_CHECK enum td_error store_jobs_add_after(struct store_jobs *jobs, const 
                                                  const uint64_t *needs, size_t count,
                                                  uint64_t now_ms, uint64_t *id,
                                                  struct store_error *error);
+/* The same for a caller who has `hash`, the Keccak-256 of the input, already. */
+TD_MUST_CHECK enum td_error
+store_jobs_add_hashed(struct store_jobs *jobs, const struct td_hash *key, uint32_t kind,
+                      struct td_bytes input, const struct td_hash *hash, const uint64_t *needs,
+                      size_t count, uint64_t now_ms, uint64_t *id, struct store_error *error);
 /* Up to cap ids of what the job needs. */
 TD_MUST_CHECK enum td_error store_jobs_needs(struct store_jobs *jobs, uint64_t id, uint64_t *out,
                                              size_t cap, size_t *count, struct store_error *error);

@@ -37,8 +37,9 @@ static enum td_error add_job(void *self, uint64_t *id, const struct node_job *jo
     td_keccak_final(&sponge, &key);
     const uint32_t capability =
         a->programs->version > NODE_GUESTS[NODE_GUEST_0_3].version ? NODE_JOB_GUEST_4 : 0;
-    enum td_error err = store_jobs_add_after(a->jobs, &key, job->kind | capability, input, needs,
-                                             job->need_count, prover_now_ms(), id, &error);
+    enum td_error err =
+        store_jobs_add_hashed(a->jobs, &key, job->kind | capability, input, &a->claim, needs,
+                              job->need_count, prover_now_ms(), id, &error);
     if (err != TD_OK && err != TD_E_EXISTS) {
         snprintf(text, NODE_PROVER_TEXT_BYTES, "%s", error.text);
         return a->store_err = err;
