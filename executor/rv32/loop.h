@@ -8,7 +8,8 @@
  * written in place of x0.  Calls are reported to `w`, but have no row.  It stops before what only
  * rv32_run_watched can report, as it would at its limit.
  *
- * Threaded: every handler ends in its own indirect jump, which branch predictors tell apart.
+ * Threaded: every handler ends in its own jumps, which branch predictors tell apart.  Half of all
+ * instructions are one of three, and predictors remember far more conditional jumps than indirect.
  *
  *     ip ──▶ {op, rd, rs1, rs2, imm} ──TARGETS[op]──▶ handler ──NEXT──▶ …
  *
@@ -22,18 +23,17 @@
         if (row.word != 0) /* the word 0 is illegal, so no executed row has it */                  \
             watch_end(m, ip, w, &row);                                                             \
     } while (0)
-#elif RV32_METERED
-#define ROW_BEGIN() meter->ops[ip->op]++
-#define ROW_END() (void)0
 #else
 #define ROW_BEGIN() (void)0
 #define ROW_END() (void)0
 #endif
 
 #if RV32_METERED
+#define COUNT(operation) meter->ops[operation]++
 #define BEFORE_LOAD() meter_use(meter, address, RV32_READ)
 #define BEFORE_STORE() meter_store(meter, address, to)
 #else
+#define COUNT(operation) (void)0
 #define BEFORE_LOAD() (void)0
 #define BEFORE_STORE() (void)0
 #endif
@@ -50,7 +50,7 @@
                                      .rd_after = (after),                                          \
                                      __VA_ARGS__})
 #else
-#define RETIRE(...) (void)0
+#define RETIRE(operation, ...) COUNT(operation)
 #endif
 
 #if RV32_WATCHED || RV32_LOGGED
@@ -76,6 +76,12 @@
             goto limit;                                                                            \
         left--;                                                                                    \
         ROW_BEGIN();                                                                               \
+        if (ip->op == RV32_LW)                                                                     \
+            goto lw;                                                                               \
+        if (ip->op == RV32_ADDI)                                                                   \
+            goto addi;                                                                             \
+        if (ip->op == RV32_SW)                                                                     \
+            goto sw;                                                                               \
         goto *TARGETS[ip->op];                                                                     \
     } while (0)
 #define NEXT()                                                                                     \
@@ -248,6 +254,7 @@ jalr : {
 }
 
 ecall : {
+    COUNT(RV32_ECALL);
     m->pc = text_address + 4 * (uint32_t)(ip - code);
     m->clk = clk_end - left - 1;
     uint32_t rows = rv32_call_rows(m);
@@ -293,6 +300,7 @@ branch_out:
     goto trap;
 #else
 enter : {
+    COUNT(RV32_ENTER);
     m->clk = clk_end - left - 1;
     if (rv32_points_wait(m))
         rv32_points_settle(m);
@@ -304,6 +312,7 @@ enter : {
 }
 
 branch_out:
+    COUNT(RV32_BEQ);
     /* rd holds the condition's funct3; imm is in bytes here. */
     if (branch_taken(ip->rd, A, B)) {
         stop_jump(m, text_address + 4 * (uint32_t)(ip - code) + IMM);
@@ -341,6 +350,7 @@ leave:
 
 #undef ROW_BEGIN
 #undef ROW_END
+#undef COUNT
 #undef BEFORE_LOAD
 #undef BEFORE_STORE
 #undef RETIRE

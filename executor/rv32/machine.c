@@ -5,8 +5,6 @@
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "guest memory is used in place");
 
-_Static_assert(LOOP_OP_COUNT == sizeof((struct rv32_meter *)0)->ops / sizeof(uint64_t), "counters");
-
 #define SINK 32u /* register that takes the writes to x0 */
 #define OPCODE_MASK 0x7Fu
 #define OPCODE_AUIPC 0x17u
@@ -340,7 +338,5 @@ enum rv32_stop rv32_run_metered(struct rv32_machine *m, uint64_t clk_end, struct
     enum rv32_stop stop = run_metered(m, clk_end, meter);
     rv32_points_end(m);
     m->meter = NULL;
-    meter->ops[RV32_BEQ] += meter->ops[LOOP_BRANCH_OUT];
-    meter->ops[LOOP_BRANCH_OUT] = 0;
     return stop;
 }

@@ -145,9 +145,9 @@ struct rv32_undo {
 };
 
 struct rv32_meter {
-    /* Instructions begun, by enum rv32_op; auipc counts as lui, a branch that could leave the text
+    /* Instructions run, by enum rv32_op; auipc counts as lui, a branch that could leave the text
      * as beq.  An ecall that the clk limit put off counts again; `call` is exact. */
-    uint64_t ops[RV32_OP_COUNT + 3];
+    uint64_t ops[RV32_OP_COUNT];
     /* [RV32_LINE_COUNT], enum rv32_use of the line at address / 16.  Before an access that exceeds
      * it, `raise` is called and must enter the new use. */
     const uint8_t *uses;

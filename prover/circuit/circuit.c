@@ -125,7 +125,13 @@ uint32_t circuit_constant(struct circuit *c, struct td_kb value)
 
 static struct prv_ext product_of(const struct circuit *c, uint32_t a, uint32_t b)
 {
-    return c->blank || b == c->one ? c->values[a] : prv_ext_mul(c->values[a], c->values[b]);
+    const struct prv_ext *x = &c->values[a], *y = &c->values[b];
+    if (c->blank || b == c->one)
+        return *x;
+    /* Most factors are bits, constants or points of the domain. */
+    if (prv_ext_is_base(*y))
+        return prv_ext_scale(*x, y->c[0]);
+    return prv_ext_is_base(*x) ? prv_ext_scale(*y, x->c[0]) : prv_ext_mul(*x, *y);
 }
 
 uint32_t circuit_sub_mul(struct circuit *c, uint32_t from, uint32_t a, uint32_t b)

@@ -90,7 +90,7 @@ prv_decode(struct prv_step *out, const struct rv32_insn *insn, uint32_t pc)
     if (store)
         out->rd = insn->rs2;
     else if (insn->op < RV32_ECALL && !prv_op_is_branch(insn->op))
-        out->rd = insn->rd == 0 ? REGISTER_SINK : insn->rd;
+        out->rd = insn->rd | (insn->rd == 0) * REGISTER_SINK;
 }
 
 /* The table in which an instruction (enum rv32_op) has its one row; PRV_TABLE_COUNT when it cannot

@@ -128,8 +128,10 @@ static void fill_steps(const void *self, uint32_t *tile, size_t stride, uint32_t
                           &steps->at[first + i]);
 }
 
-static void fill_ecalls(uint32_t *cells, size_t stride, const struct prv_ecall *e, uint32_t count)
+static void fill_ecalls(const void *ecalls, uint32_t *cells, size_t stride, uint32_t first,
+                        uint32_t count)
 {
+    const struct prv_ecall *e = (const struct prv_ecall *)ecalls + first;
     for (uint32_t i = 0; i < count; i++, cells++, e++) {
         cells[ECALL_ON * stride] = 1;
         cells[ECALL_HALT * stride] = e->number == TD_CHIP_HALT;
@@ -157,7 +159,7 @@ static void fill_halt(uint32_t *cells, size_t stride, const struct prv_recorder 
     }
 }
 
-/* A table that has rows; its cells are zero before. */
+/* A table that has rows; its cells are zero before, but for those that tiles fill. */
 static void fill_table(const struct prv_table *to, const struct prv_recorder *r,
                        enum prv_riscv_table table, const struct prv_records *records,
                        struct td_pool *pool)
@@ -170,7 +172,7 @@ static void fill_table(const struct prv_table *to, const struct prv_recorder *r,
     if (table == PRV_TABLE_HALT)
         fill_halt(to->columns, stride, r);
     else if (table == PRV_TABLE_ECALL)
-        fill_ecalls(to->columns, stride, records->at, records->count);
+        prv_fill_tiles(to->columns, stride, width, records->count, fill_ecalls, records->at, pool);
     else if (table == PRV_TABLE_REFRESH)
         prv_refresh_fill(to->columns, stride, r->refreshes, r->rows[table]);
     else if (table == PRV_TABLE_LINE)
@@ -196,10 +198,22 @@ static void fill_table(const struct prv_table *to, const struct prv_recorder *r,
         prv_fill_tiles(to->columns, stride, width, records->count, fill_steps, &steps, pool);
 }
 
+struct clearing {
+    const struct prv_table *table;
+    size_t first; /* row */
+};
+
 static void clear_column(void *ctx, size_t column)
 {
-    const struct prv_table *table = ctx;
-    memset(table->columns + (column << table->log_rows), 0, sizeof(uint32_t) << table->log_rows);
+    const struct clearing *c = ctx;
+    const size_t rows = (size_t)1 << c->table->log_rows;
+    memset(c->table->columns + column * rows + c->first, 0, (rows - c->first) * sizeof(uint32_t));
+}
+
+/* Tiles write every cell of their rows. */
+static bool has_tiles(enum prv_riscv_table kind)
+{
+    return kind != PRV_TABLE_HALT && kind != PRV_TABLE_REFRESH && kind != PRV_TABLE_KECCAK;
 }
 
 /* For a GPU only halt, ecall, refresh, enter, fetch and links; false when the arena is full. */
@@ -226,7 +240,8 @@ static void fill_tables(struct prv_riscv_trace *out, const struct prv_recorder *
         struct prv_table *table = &out->main[t];
         if (table->columns == NULL)
             continue;
-        td_pool_run(pool, clear_column, table, r->machine->chips[t].main_count);
+        struct clearing clearing = {table, has_tiles(prv_table_kind(t)) ? out->rows[t] : 0};
+        td_pool_run(pool, clear_column, &clearing, r->machine->chips[t].main_count);
         if (out->rows[t] > 0)
             fill_table(table, r, prv_table_kind(t), &records[t], pool);
     }
