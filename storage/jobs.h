@@ -158,10 +158,10 @@ TD_MUST_CHECK enum td_error store_jobs_lease(struct store_jobs *jobs, const char
                                              uint32_t failures_max, struct store_job *out,
                                              struct store_error *error);
 
-/* Sleep until it is worth asking for a lease again, a signal comes, or timeout_ms are over.  A
- * server tells of every change since the last wait, but such news end at most one wait in
- * STORE_JOB_WAKE_GAP_MS, which may prolong a wait by that much; a file is polled.  Nobody tells of
- * the end of a pause or a lease: the timeout is for those. */
+/* Sleep until it is worth asking for a lease again, a signal comes, or timeout_ms are over.  The
+ * store tells of every change since the last wait.  A server's news end at most one wait in
+ * STORE_JOB_WAKE_GAP_MS, which may prolong a wait by that much.  Nobody tells of the end of a pause
+ * or a lease: the timeout is for those. */
 void store_jobs_wait(struct store_jobs *jobs, uint32_t timeout_ms);
 
 /* The three below answer TD_E_NOTFOUND when the lease (id, attempt) is no longer held. */

@@ -73,8 +73,7 @@ uint64_t store_call_number(struct store_call *call, const char *sql,
 
 void store_call_notify(struct store_call *call)
 {
-    if (call->jobs->driver->notify_sql != NULL)
-        store_call_run(call, call->jobs->driver->notify_sql, NULL);
+    call->jobs->driver->notify(call);
 }
 
 /* Our clock is read after the server's, so a delay makes our times too early, never too late: it

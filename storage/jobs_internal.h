@@ -57,11 +57,11 @@ struct store_driver {
     size_t (*query)(struct store_call *call, const struct store_jobs_query *query); /* rows taken */
     void (*begin)(struct store_call *call);
     void (*rollback)(struct store_jobs *jobs); /* if a transaction is open */
+    void (*notify)(struct store_call *call);   /* wakes who waits, at commit */
     void (*wait)(struct store_jobs *jobs, uint32_t timeout_ms);
     void (*close)(struct store_jobs *jobs); /* frees it, too */
     const char *put_sql;         /* SQL_PUT_ARTEFACT, taking the lock of STORE_ACCESS_ADD */
     const char *begin_after_sql; /* store_jobs_begin_after's, for id $1 */
-    const char *notify_sql;      /* wakes who waits, at commit; or NULL */
     const char *clock_sql;       /* the server's time, and when it started; or NULL */
 };
 

@@ -342,6 +342,11 @@ static void space_wakeups(struct server *s, uint32_t timeout_ms)
     s->woken_ns = td_clock_mono_ns(&clock);
 }
 
+static void server_notify(struct store_call *call)
+{
+    store_call_run(call, "NOTIFY " CHANNEL, NULL);
+}
+
 static void server_wait(struct store_jobs *jobs, uint32_t timeout_ms)
 {
     struct server *s = server_of(jobs);
@@ -373,9 +378,9 @@ static const struct store_driver DRIVER = {
     .query = server_query,
     .begin = server_begin,
     .rollback = server_rollback,
+    .notify = server_notify,
     .wait = server_wait,
     .close = server_close,
-    .notify_sql = "NOTIFY " CHANNEL,
     .put_sql = SQL_PUT_ARTEFACT("FROM pg_advisory_xact_lock_shared(" STORE_LOCK ")"),
     .begin_after_sql = "SELECT setval('jobs_id_seq', $1) FROM jobs_id_seq WHERE NOT is_called",
     .clock_sql = CLOCK,

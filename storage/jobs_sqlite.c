@@ -1,16 +1,20 @@
 /* The job store in an SQLite file. */
 #define _POSIX_C_SOURCE 200809L
+#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
 #include "base/host/checksum.h"
 #include "storage/jobs_internal.h"
 
-#define POLL_MS 500u
+#define POLL_MS 500u /* for news that nobody tells of, as an earlier release does not */
 #define SQL_BYTES_MAX 1024u
 #define CHECKPOINT_PAGES 1000  /* SQLite's own default */
 #define APPLICATION 1415858786 /* "TdJb", shown by file(1) */
@@ -63,7 +67,8 @@ static const struct store_migration MIGRATIONS[STORE_JOBS_VERSION] = {
 struct file {
     struct store_jobs jobs;
     sqlite3 *db;
-    bool checkpoint_due;
+    bool checkpoint_due, has_news;
+    int watch; /* of inotify, from the first wait on; or -1 */
 };
 
 static sqlite3 *db_of(struct store_jobs *jobs)
@@ -181,6 +186,10 @@ static size_t file_query(struct store_call *call, const struct store_jobs_query 
     sqlite3_finalize(q);
     if (file->checkpoint_due && sqlite3_get_autocommit(db) != 0)
         checkpoint(file);
+    if (file->has_news && sqlite3_get_autocommit(db) != 0) {
+        file->has_news = false;
+        (void)utimensat(AT_FDCWD, sqlite3_db_filename(db, "main"), NULL, 0);
+    }
     return count;
 }
 
@@ -195,14 +204,32 @@ static void file_rollback(struct store_jobs *jobs)
         (void)store_sql_run(db_of(jobs), "ROLLBACK");
 }
 
+/* The file is touched once the transaction has ended.  Its writes would not do as news: they come
+ * before the commit shows, and heartbeats write too. */
+static void file_notify(struct store_call *call)
+{
+    ((struct file *)call->jobs)->has_news = true;
+}
+
 static void file_wait(struct store_jobs *jobs, uint32_t timeout_ms)
 {
-    (void)jobs;
-    poll(NULL, 0, (int)(timeout_ms < POLL_MS ? timeout_ms : POLL_MS));
+    struct file *file = (struct file *)jobs;
+    char events[1024];
+    if (file->watch < 0 && (file->watch = inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) >= 0) {
+        (void)inotify_add_watch(file->watch, sqlite3_db_filename(file->db, "main"), IN_ATTRIB);
+        return; /* what came before was missed */
+    }
+    /* poll passes over a -1, and sleeps. */
+    if (poll(&(struct pollfd){file->watch, POLLIN, 0}, 1,
+             (int)(timeout_ms < POLL_MS ? timeout_ms : POLL_MS)) > 0)
+        (void)!read(file->watch, events, sizeof events);
 }
 
 static void file_close(struct store_jobs *jobs)
 {
+    const struct file *file = (struct file *)jobs;
+    if (file->watch >= 0)
+        close(file->watch);
     sqlite3_close(db_of(jobs));
     free(jobs);
 }
@@ -211,6 +238,7 @@ static const struct store_driver DRIVER = {
     .query = file_query,
     .begin = file_begin,
     .rollback = file_rollback,
+    .notify = file_notify,
     .wait = file_wait,
     .close = file_close,
     .put_sql = SQL_PUT_ARTEFACT(""),
@@ -275,6 +303,7 @@ enum td_error store_jobs_open(struct store_jobs **out, const char *path, bool cr
     if (file == NULL)
         return store_fail(error, TD_E_NOMEM, path, "out of memory");
     file->jobs.driver = &DRIVER;
+    file->watch = -1;
     snprintf(file->jobs.name, sizeof file->jobs.name, "%s", store_path_tail(path));
     enum td_error err = store_sql_open(&file->db, path, flags, error);
     if (err == TD_OK) {

@@ -2,8 +2,8 @@
  *
  * A GPU has several, each a thread with a lease of its own, so that it need not wait for the CPU:
  *
- *     worker 0   run the guest | DEVICE | verify, hand in | run the guest | DEVICE |
- *     worker 1            run the guest | DEVICE | verify, hand in | run the guest | DEVICE
+ *     worker 0   run the guest |  DEVICE  | verify, hand in | run the guest |  DEVICE  |
+ *     worker 1          run the guest |  DEVICE  | verify, hand in | run the guest |  DEVICE
  */
 #define _POSIX_C_SOURCE 200809L
 #include <errno.h>
@@ -50,6 +50,11 @@ struct crew {
     struct prover_programs *programs[NODE_GUEST_COUNT]; /* NULL until a job needs them */
     enum node_guest last;                               /* whose commitments are in memory */
     atomic_uint idle;
+    /* One idle worker waits for the store's news, and the others for a call.  If all woke at once,
+     * they would contend for the store with the one who gets the job. */
+    pthread_mutex_t idle_lock; /* of the next two */
+    bool is_watching, is_called;
+    pthread_cond_t called;
     struct worker *workers;  /* [count] */
     _Atomic uint64_t fed_ms; /* when the watchdog last heard of all of them */
 };
@@ -79,6 +84,21 @@ static uint64_t monotonic_ms(void)
     struct timespec t;
     clock_gettime(CLOCK_MONOTONIC, &t);
     return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
+static struct timespec time_at(uint64_t ms)
+{
+    return (struct timespec){.tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000) * 1000000};
+}
+
+/* For waits until such a time. */
+static void condition_init(pthread_cond_t *condition)
+{
+    pthread_condattr_t monotonic;
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(condition, &monotonic);
+    pthread_condattr_destroy(&monotonic);
 }
 
 /* The service manager's watchdog is fed only when every worker has come here since the last time.
@@ -142,8 +162,7 @@ static void *keep_lease(void *self)
     pthread_mutex_lock(&k->lock);
     while (!k->done) {
         uint64_t lease_ms = k->worker->lease_ms, wake_ms = monotonic_ms() + lease_ms / RENEWALS;
-        until = (struct timespec){.tv_sec = (time_t)(wake_ms / 1000),
-                                  .tv_nsec = (long)(wake_ms % 1000) * 1000000};
+        until = time_at(wake_ms);
         if (pthread_cond_timedwait(&k->wake, &k->lock, &until) != ETIMEDOUT)
             continue;
         const struct store_job *job = &k->worker->job;
@@ -160,12 +179,8 @@ static void *keep_lease(void *self)
 
 static bool keeper_start(struct keeper *k, struct worker *w)
 {
-    pthread_condattr_t monotonic;
     *k = (struct keeper){.worker = w, .lock = PTHREAD_MUTEX_INITIALIZER};
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&k->wake, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    condition_init(&k->wake);
     atomic_store(&w->lost, false);
     atomic_store(&w->last_sign_ms, monotonic_ms());
     if (pthread_create(&k->thread, NULL, keep_lease, k) == 0)
@@ -392,6 +407,38 @@ static void count_idle(struct worker *w)
         prover_tell(w->c, w->c->config.out, "idle", "waiting for a job; Ctrl-C ends");
 }
 
+/* Whoever has found a job does this, since there may be more. */
+static void call_another(struct crew *crew)
+{
+    pthread_mutex_lock(&crew->idle_lock);
+    crew->is_called = true;
+    pthread_cond_signal(&crew->called);
+    pthread_mutex_unlock(&crew->idle_lock);
+}
+
+static void await_job(struct worker *w)
+{
+    struct crew *crew = w->crew;
+    const uint64_t beat_ms = w->lease_ms / RENEWALS,
+                   wait_ms = beat_ms < POLL_MS ? beat_ms : POLL_MS;
+    const struct timespec until = time_at(monotonic_ms() + wait_ms);
+
+    pthread_mutex_lock(&crew->idle_lock);
+    while (crew->is_watching && !crew->is_called &&
+           pthread_cond_timedwait(&crew->called, &crew->idle_lock, &until) == 0)
+        continue;
+    const bool watches = !crew->is_watching && !crew->is_called && !told_to_stop;
+    crew->is_watching |= watches;
+    crew->is_called = false;
+    pthread_mutex_unlock(&crew->idle_lock);
+    if (!watches)
+        return;
+    store_jobs_wait(w->jobs, (uint32_t)wait_ms);
+    pthread_mutex_lock(&crew->idle_lock);
+    crew->is_watching = false;
+    pthread_mutex_unlock(&crew->idle_lock);
+}
+
 static void *work(void *self)
 {
     struct worker *w = self;
@@ -409,6 +456,7 @@ static void *work(void *self)
                                    &w->job, &error);
         while (try_again(w, err, &error));
         if (err == TD_OK) {
+            call_another(w->crew);
             show_job(w, w->job.id);
             w->crew->idle -= idle;
             idle = false;
@@ -419,8 +467,7 @@ static void *work(void *self)
             if (!idle)
                 count_idle(w);
             idle = true;
-            uint64_t beat_ms = w->lease_ms / RENEWALS;
-            store_jobs_wait(w->jobs, beat_ms < POLL_MS ? (uint32_t)beat_ms : POLL_MS);
+            await_job(w);
         }
     }
     if (err != TD_OK && err != TD_E_NOTFOUND) {
@@ -429,6 +476,7 @@ static void *work(void *self)
     }
     if (!idle)
         count_idle(w);
+    call_another(w->crew); /* who then leaves too, or takes over the watch */
     w->awake_ms = UINT64_MAX;
     return NULL;
 }
@@ -505,10 +553,13 @@ int prover_work(struct node_worker *c)
     int code = prover_load(c);
     if (code != NODE_EXIT_OK)
         return code;
-    struct crew crew = {.count = prover_in_flight(c), .lock = PTHREAD_MUTEX_INITIALIZER};
+    struct crew crew = {.count = prover_in_flight(c),
+                        .lock = PTHREAD_MUTEX_INITIALIZER,
+                        .idle_lock = PTHREAD_MUTEX_INITIALIZER};
     struct worker *workers = calloc(crew.count, sizeof *workers);
     if (workers == NULL)
         return NODE_EXIT_INTERNAL;
+    condition_init(&crew.called);
     crew.workers = workers;
     for (uint32_t i = 0; i < crew.count && code == NODE_EXIT_OK; i++) {
         workers[i] = (struct worker){.crew = &crew,
@@ -526,6 +577,7 @@ int prover_work(struct node_worker *c)
     }
     for (size_t i = 0; i < NODE_GUEST_COUNT; i++)
         prover_programs_close(crew.programs[i]);
+    pthread_cond_destroy(&crew.called);
     free(workers);
     return code;
 }
