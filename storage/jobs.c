@@ -315,6 +315,10 @@ static uint64_t pause_after(uint32_t failures)
     return pause < STORE_JOB_PAUSE_MAX_MS ? pause : STORE_JOB_PAUSE_MAX_MS;
 }
 
+/* Rows of `failures` that the job or its worker is to blame for. */
+#define SQL_BLAMED "fault NOT IN (1, 5)"
+static_assert(STORE_FAULT_SILENT == 1 && STORE_FAULT_PROGRAM == 5);
+
 /* The job's latest attempt came to nothing; its row is written. */
 static void fail(struct store_call *call, struct store_job *job, enum store_fault fault,
                  uint32_t failures_max, uint64_t now_ms)
@@ -328,9 +332,14 @@ static void fail(struct store_call *call, struct store_job *job, enum store_faul
                        SQL_WITH(SQL_NUMBER(job->id), SQL_TEXT(job->worker), SQL_NUMBER(fault)));
         store_fleet_record(call, job, fault);
         job->failures++;
-        /* A lease that ran out was pause enough. */
-        job->ready_ms = now_ms + (fault == STORE_FAULT_SILENT ? 0 : pause_after(job->failures));
-        if (job->failures >= failures_max)
+        /* A lease that ran out was pause enough, unless this job seems to kill its workers. */
+        const bool pauses = fault == STORE_FAULT_SILENT ? job->failures >= failures_max
+                                                        : fault != STORE_FAULT_PROGRAM;
+        job->ready_ms = now_ms + (pauses ? pause_after(job->failures) : 0);
+        if (store_call_number(call,
+                              "SELECT CAST(sum(count) AS BIGINT) FROM failures"
+                              " WHERE job = $1 AND " SQL_BLAMED,
+                              SQL_WITH(SQL_NUMBER(job->id))) >= failures_max)
             job->state = STORE_JOB_FAILED;
     }
     write_job(call, job);
@@ -359,6 +368,19 @@ void store_jobs_offer(struct store_jobs *jobs, uint32_t capabilities)
     jobs->capabilities = capabilities;
 }
 
+enum td_error store_jobs_enlist(struct store_jobs *jobs, const char *worker,
+                                struct store_error *error)
+{
+    char name[STORE_JOB_TEXT_BYTES] = "";
+    store_job_text(name, td_bytes_of_text(worker));
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_CHANGE, error);
+    store_call_run(&call,
+                   "DELETE FROM failures WHERE worker = $1 AND fault = $2 AND job IN"
+                   " (SELECT id FROM jobs WHERE id = failures.job FOR UPDATE SKIP LOCKED)",
+                   SQL_WITH(SQL_TEXT(name), SQL_NUMBER(STORE_FAULT_PROGRAM)));
+    return store_call_end(&call);
+}
+
 enum td_error store_jobs_lease(struct store_jobs *jobs, const char *worker, uint64_t now_ms,
                                uint64_t lease_ms, uint32_t failures_max, struct store_job *out,
                                struct store_error *error)
@@ -372,9 +394,9 @@ enum td_error store_jobs_lease(struct store_jobs *jobs, const char *worker, uint
         end_leases(&call, failures_max, now_ms);
     uint64_t id = store_call_number(
         &call,
-        "SELECT id FROM jobs WHERE " SQL_JOB_READY
-        " AND (SELECT coalesce(sum(count), 0) FROM failures f"
-        " WHERE f.job = jobs.id AND f.worker = $2) < $3 AND (kind & $4) = 0"
+        "SELECT id FROM jobs WHERE " SQL_JOB_READY " AND (SELECT coalesce(sum(CASE WHEN " SQL_BLAMED
+        " THEN count WHEN fault = 5 THEN $3 END), 0)"
+        " FROM failures f WHERE f.job = jobs.id AND f.worker = $2) < $3 AND (kind & $4) = 0"
         " ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED",
         SQL_WITH(SQL_NUMBER(now_ms), SQL_TEXT(name), SQL_NUMBER(STORE_JOB_WORKER_FAILURES),
                  SQL_NUMBER(~jobs->capabilities & UINT32_MAX << STORE_JOB_CAPABILITY_SHIFT)));

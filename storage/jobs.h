@@ -17,13 +17,16 @@
  * 6. Workers may be anybody's: a finished proof is a claim.  Whoever relies on it verifies it first
  * and, where it is bad, rejects it.
  * 7. Failures are counted by job, worker and fault.  A job waits longer after each, and no worker
- * gets one at which it failed STORE_JOB_WORKER_FAILURES times.
+ * gets one at which it failed STORE_JOB_WORKER_FAILURES times.  Two faults say nothing about the
+ * job and never end it: a silent worker gets it again, and one with another program does once it
+ * has started anew.
  * 8. Times are milliseconds since 1970 on the caller's clock, in and out.  Workers on one machine
  * share one; for many, see store_jobs_connect.
  * 9. TD_E_BUSY, from any call: the store cannot be had just now.  The handle stays good and
  * connects again by itself.  The call may or may not have taken effect, and is safe to repeat.
- * 10. A handle serves one thread at a time.
- * 11. The bits of a kind from STORE_JOB_CAPABILITY_SHIFT on are capabilities.  Only a handle that
+ * 10. TD_E_RANGE, from any call: the store was removed or replaced.  Open it anew.
+ * 11. A handle serves one thread at a time.
+ * 12. The bits of a kind from STORE_JOB_CAPABILITY_SHIFT on are capabilities.  Only a handle that
  * offers them all gets the job, and no worker that does not know of them (legacy/capabilities.h).
  */
 #pragma once
@@ -59,7 +62,8 @@ enum store_job_state {
     X(STORE_FAULT_SILENT, "no sign of life")                                                       \
     X(STORE_FAULT_PROOF, "bad proof")                                                              \
     X(STORE_FAULT_MEMORY, "out of memory")                                                         \
-    X(STORE_FAULT_OTHER, "could not prove it")
+    X(STORE_FAULT_OTHER, "could not prove it")                                                     \
+    X(STORE_FAULT_PROGRAM, "another program")
 
 #define STORE_FAULT_ENUM(name, text) name,
 enum store_fault { STORE_FAULT_LIST(STORE_FAULT_ENUM) STORE_FAULTS };
@@ -151,12 +155,16 @@ TD_MUST_CHECK enum td_error store_jobs_needs(struct store_jobs *jobs, uint64_t i
 void store_jobs_offer(struct store_jobs *jobs, uint32_t capabilities);
 
 /* Take the oldest job that waits, needs nothing unfinished, and may be this worker's.  Leases that
- * ran out before now_ms end first: a failure each, and the failures_max-th is the job's end.
+ * ran out before now_ms end first: a failure each, with a pause from the failures_max-th on.
  * TD_E_NOTFOUND: nothing to do. */
 TD_MUST_CHECK enum td_error store_jobs_lease(struct store_jobs *jobs, const char *worker,
                                              uint64_t now_ms, uint64_t lease_ms,
                                              uint32_t failures_max, struct store_job *out,
                                              struct store_error *error);
+
+/* A worker of this name starts, maybe with other programs than the last one had. */
+TD_MUST_CHECK enum td_error store_jobs_enlist(struct store_jobs *jobs, const char *worker,
+                                              struct store_error *error);
 
 /* Sleep until it is worth asking for a lease again, a signal comes, or timeout_ms are over.  The
  * store tells of every change since the last wait.  A server's news end at most one wait in

@@ -183,6 +183,8 @@ static size_t file_query(struct store_call *call, const struct store_jobs_query 
     }
     if (rc != SQLITE_DONE)
         call->err = store_sql_fail(call->error, call->jobs->name, db, rc);
+    if (store_sql_full(rc))
+        call->err = store_fail(call->error, TD_E_BUSY, call->jobs->name, "the disk is full");
     sqlite3_finalize(q);
     if (file->checkpoint_due && sqlite3_get_autocommit(db) != 0)
         checkpoint(file);
@@ -195,6 +197,10 @@ static size_t file_query(struct store_call *call, const struct store_jobs_query 
 
 static void file_begin(struct store_call *call)
 {
+    int has_moved = 0;
+    (void)sqlite3_file_control(db_of(call->jobs), "main", SQLITE_FCNTL_HAS_MOVED, &has_moved);
+    if (has_moved != 0)
+        store_call_fail(call, TD_E_RANGE, "the file was removed or replaced");
     store_call_run(call, "BEGIN IMMEDIATE", NULL);
 }
 

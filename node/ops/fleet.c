@@ -8,7 +8,7 @@ static const char *const JOB_STATES[STORE_JOB_STATES] = {"waiting", "proving", "
 static const char *const WORKER_STATES[STORE_WORKER_STATES] = {"proving", "idle", "gone"};
 static const char *const GPU_STATES[] = {"usable", "unusable"};
 static const char *const GPU_FIGURES[] = {"memory_bytes", "proofs", "failures", "fallbacks"};
-static const char *const FAULTS[] = {"silent", "proof", "memory", "other"};
+static const char *const FAULTS[] = {"silent", "proof", "memory", "other", "program"};
 _Static_assert(sizeof FAULTS / sizeof FAULTS[0] == STORE_FAULTS - 1, "all but STORE_FAULT_NONE");
 
 const char *node_ops_worker_state(enum store_worker_state state)

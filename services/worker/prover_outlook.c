@@ -274,7 +274,9 @@ static enum td_error print_failures(FILE *to, struct store_jobs *jobs, const str
     for (size_t i = 0; i < count; i++) {
         uint32_t all = 0;
         for (size_t k = 0; k < count; k++)
-            all += strcmp(failures[k].worker, failures[i].worker) == 0 ? failures[k].count : 0;
+            if (strcmp(failures[k].worker, failures[i].worker) == 0 &&
+                failures[k].fault != STORE_FAULT_SILENT && failures[k].fault != STORE_FAULT_PROGRAM)
+                all += failures[k].count;
         fprintf(to, "%38s%" PRIu32 " x %s, by %s%s\n", "", failures[i].count,
                 store_fault_text(failures[i].fault), failures[i].worker,
                 all >= STORE_JOB_WORKER_FAILURES ? ", who gets it no more" : "");

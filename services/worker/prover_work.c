@@ -75,7 +75,8 @@ struct worker {
     atomic_bool lost;              /* somebody else has the job now, or it was dropped */
     _Atomic uint64_t last_sign_ms; /* that its proof goes on */
     _Atomic uint64_t awake_ms;     /* when its loop last turned; UINT64_MAX once it has left */
-    bool cut_off;                  /* from the store, and that was said */
+    bool is_idle;
+    bool cut_off; /* from the store, and that was said */
 };
 
 /* Heartbeats keep their pace when somebody sets the clock. */
@@ -287,6 +288,7 @@ static enum td_error give_back(struct worker *w, enum td_error err, const char *
                                  ? STORE_FAULT_NONE
                              : err == TD_E_NOMEM   ? STORE_FAULT_MEMORY
                              : err == TD_E_CORRUPT ? STORE_FAULT_PROOF
+                             : err == TD_E_RANGE   ? STORE_FAULT_PROGRAM
                                                    : STORE_FAULT_OTHER;
     if (told_to_stop)
         text = "its worker was stopped";
@@ -439,48 +441,6 @@ static void await_job(struct worker *w)
     pthread_mutex_unlock(&crew->idle_lock);
 }
 
-static void *work(void *self)
-{
-    struct worker *w = self;
-    struct node_worker *c = w->c;
-    struct store_error error;
-    enum td_error err = TD_OK;
-    bool idle = false;
-
-    report(w, (struct gpu_counts){0});
-    while (is_needed(w) && (err == TD_OK || err == TD_E_NOTFOUND)) {
-        if (!w->reported || (w->device.usable && !gpu_is_usable(&c->gpu)))
-            report(w, (struct gpu_counts){0});
-        do
-            err = store_jobs_lease(w->jobs, w->name, prover_now_ms(), w->lease_ms, w->failures_max,
-                                   &w->job, &error);
-        while (try_again(w, err, &error));
-        if (err == TD_OK) {
-            call_another(w->crew);
-            show_job(w, w->job.id);
-            w->crew->idle -= idle;
-            idle = false;
-            err = work_on(w, &error);
-        } else if (err == TD_E_NOTFOUND) {
-            if (idle && w->crew->idle == w->crew->count)
-                node_prover_idle();
-            if (!idle)
-                count_idle(w);
-            idle = true;
-            await_job(w);
-        }
-    }
-    if (err != TD_OK && err != TD_E_NOTFOUND) {
-        w->code = prover_store_failed(c, err, &error);
-        told_to_stop = true;
-    }
-    if (!idle)
-        count_idle(w);
-    call_another(w->crew); /* who then leaves too, or takes over the watch */
-    w->awake_ms = UINT64_MAX;
-    return NULL;
-}
-
 static uint32_t wrap_capabilities_of(const struct node_worker *c)
 {
     const struct node_setup *setup = c->config.setup;
@@ -491,6 +451,78 @@ static uint32_t wrap_capabilities_of(const struct node_worker *c)
            (setup != NULL && setup->ceremony == PLONK_MIDNIGHT
                 ? node_wrap_capability(PLONK_MIDNIGHT)
                 : 0);
+}
+
+static int open_store(struct worker *w)
+{
+    store_jobs_close(w->heartbeats);
+    store_jobs_close(w->jobs);
+    w->heartbeats = NULL;
+    w->reported = false;
+    const int code = prover_store_open(w->c, true, &w->jobs);
+    if (code != NODE_EXIT_OK)
+        return code;
+    store_jobs_offer(w->jobs, NODE_JOB_GUEST_4 | wrap_capabilities_of(w->c));
+    return prover_store_open(w->c, false, &w->heartbeats);
+}
+
+/* Takes jobs until it is not needed, or the store fails.  *has_served: the store answered once. */
+static enum td_error serve(struct worker *w, bool *has_served, struct store_error *error)
+{
+    struct node_worker *c = w->c;
+    enum td_error err;
+    do
+        err = store_jobs_enlist(w->jobs, w->name, error);
+    while (try_again(w, err, error));
+    *has_served = false;
+    while (is_needed(w) && (err == TD_OK || err == TD_E_NOTFOUND)) {
+        if (!w->reported || (w->device.usable && !gpu_is_usable(&c->gpu)))
+            report(w, (struct gpu_counts){0});
+        do
+            err = store_jobs_lease(w->jobs, w->name, prover_now_ms(), w->lease_ms, w->failures_max,
+                                   &w->job, error);
+        while (try_again(w, err, error));
+        *has_served |= err == TD_OK || err == TD_E_NOTFOUND;
+        if (err == TD_OK) {
+            call_another(w->crew);
+            show_job(w, w->job.id);
+            w->crew->idle -= w->is_idle;
+            w->is_idle = false;
+            err = work_on(w, error);
+        } else if (err == TD_E_NOTFOUND) {
+            if (w->is_idle && w->crew->idle == w->crew->count)
+                node_prover_idle();
+            if (!w->is_idle)
+                count_idle(w);
+            w->is_idle = true;
+            await_job(w);
+        }
+    }
+    return err == TD_E_NOTFOUND ? TD_OK : err;
+}
+
+static void *work(void *self)
+{
+    struct worker *w = self;
+    struct store_error error;
+    enum td_error err;
+    bool has_served;
+
+    while ((err = serve(w, &has_served, &error)) == TD_E_RANGE && has_served) {
+        prover_warn(w->c, NODE_T_JOBS_AWAY, "the job store is gone; opening it anew", 0,
+                    error.text);
+        if ((w->code = open_store(w)) != NODE_EXIT_OK)
+            break;
+    }
+    if (err != TD_OK && w->code == NODE_EXIT_OK)
+        w->code = prover_store_failed(w->c, err, &error);
+    if (err != TD_OK)
+        told_to_stop = true;
+    if (!w->is_idle)
+        count_idle(w);
+    call_another(w->crew); /* who then leaves too, or takes over the watch */
+    w->awake_ms = UINT64_MAX;
+    return NULL;
 }
 
 /* Name, device and connections; an exit code. */
@@ -512,10 +544,7 @@ static int equip(struct worker *w)
         snprintf(w->device.name, sizeof w->device.name, "%s", c->gpu.port.name);
         w->device.memory_bytes = w->index == 0 ? c->gpu.port.arena_bytes : 0;
     }
-    int code = prover_store_open(c, true, &w->jobs);
-    if (code == NODE_EXIT_OK)
-        store_jobs_offer(w->jobs, NODE_JOB_GUEST_4 | wrap_capabilities_of(c));
-    return code == NODE_EXIT_OK ? prover_store_open(c, false, &w->heartbeats) : code;
+    return open_store(w);
 }
 
 /* The first on this thread. */

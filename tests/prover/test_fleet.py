@@ -212,6 +212,11 @@ class Fleet(unittest.TestCase):
         dashboard = json.loads((MONITORING / "grafana-fleet.json").read_text())
         self.assertEqual(set(re.findall(r"tandem_\w+", str(dashboard))), {name.split("{")[0] for name in metrics()})
 
+        SERVER.sql("DROP SCHEMA tandem_jobs CASCADE")
+        until("the worker opens the store anew", lambda: "the job store is gone" in self.log("a"))
+        self.add(1)
+        until("it takes the new job", lambda: self.holders() == {"a": 1})
+
 
 if __name__ == "__main__":
     if "--all" not in sys.argv:

@@ -185,9 +185,17 @@ class Workers(unittest.TestCase):
 
     def test_a_job_for_another_program(self):
         self.add(OTHER_ELF)
-        self.worker("--prover.retries=1")
-        until("the job fails", lambda: "failed" in self.job())
-        self.assertIn("another program", self.job())
+        self.worker("--prover.retries=0")
+        until("the worker gives it back", lambda: "1 x another program" in self.job())
+        self.assertIn("waiting", self.job())
+
+    def test_the_store_is_removed_under_a_worker(self):
+        self.worker("--name", "stays")
+        until("the worker waits", lambda: "1 idle" in self.prover("fleet", "status").stdout)
+        for path in (self.home / "data").glob("jobs.db*"):
+            path.unlink()
+        self.add(OTHER_ELF)
+        until("it looks at the new store's job", lambda: "by stays" in self.job())
 
     def test_a_full_disk(self):
         mounted = run("mount", "-t", "tmpfs", "-o", "size=700k", "tmpfs", self.home / "data", code=None)
@@ -196,11 +204,11 @@ class Workers(unittest.TestCase):
         self.addCleanup(subprocess.run, ["umount", "-l", self.home / "data"], check=True)
         self.add()
         worker = self.worker()
-        self.assertEqual(worker.wait(240), 74)
-        self.assertIn("full", worker.stderr.read())
+        self.assertIn("the disk is full", worker.stderr.readline())
         run("mount", "-o", "remount,size=64m", self.home / "data")
-        self.lease_runs_out()
-        self.handed_in()
+        until("it hands its proof in", lambda: "all done" in self.job())
+        self.assertNotIn("attempt", self.job())
+        self.has_its_proof()
 
 
 if __name__ == "__main__":

@@ -202,11 +202,12 @@ Test(storage_jobs, what_fails_again_and_again_is_left)
     }
     /* Whoever takes the second dies. */
     for (uint32_t i = 0; i < FAILURES; i++, now += LEASE + 1)
-        cr_assert_eq(lease(jobs, WORKERS[i], now).id, killer);
+        cr_assert_eq(lease(jobs, "a", now).id, killer);
     cr_assert_eq(lease(jobs, "d", now).id, good);
     job = get(jobs, bad);
     cr_assert(job.state == STORE_JOB_FAILED && strcmp(job.reason, "because") == 0);
-    cr_assert_eq(get(jobs, killer).state, STORE_JOB_FAILED);
+    job = get(jobs, killer); /* a kill may have any cause, so that job only pauses */
+    cr_assert(job.state == STORE_JOB_WAITING && job.ready_ms > now);
 
     cr_assert_eq(store_jobs_retry(jobs, good, now, &e), TD_E_NOTFOUND);
     cr_assert_eq(store_jobs_retry(jobs, bad, now, &e), TD_OK);
@@ -214,6 +215,26 @@ Test(storage_jobs, what_fails_again_and_again_is_left)
     cr_assert(job.id == bad && job.failures == 0);
     /* No lease from before is worth anything now. */
     cr_assert_eq(job.attempt, FAILURES + 1);
+    finish(jobs, job, "proof", now);
+    cr_assert_eq(lease(jobs, "a", get(jobs, killer).ready_ms).id, killer);
+    store_jobs_close(jobs);
+}
+
+Test(storage_jobs, workers_of_another_program_use_up_no_attempt)
+{
+    static const char *const WORKERS[] = {"a", "b", "c", "d"};
+    struct store_jobs *jobs = open_jobs();
+    const uint64_t id = add(jobs, "one", 0);
+    for (size_t i = 0; i < sizeof WORKERS / sizeof WORKERS[0]; i++) {
+        const struct store_job job = lease(jobs, WORKERS[i], 0);
+        give_up(jobs, &job, STORE_FAULT_PROGRAM, 0);
+        cr_assert(nothing_for(jobs, WORKERS[i], 0));
+    }
+    cr_assert_eq(store_jobs_enlist(jobs, "b", &e), TD_OK, "%s", e.text);
+    cr_assert(nothing_for(jobs, "a", 0));
+    const struct store_job job = lease(jobs, "b", 0);
+    give_up(jobs, &job, STORE_FAULT_OTHER, 0);
+    cr_assert_eq(get(jobs, id).state, STORE_JOB_WAITING);
     store_jobs_close(jobs);
 }
 
