@@ -202,10 +202,8 @@ void node_rpc_bloom(struct exec_bloom *out, const struct node_receipt *receipts,
         }
 }
 
-void node_rpc_put_log(struct node_text *t, const struct node_rpc_site *site,
-                      const struct node_receipt *receipt, uint32_t log)
+static void open_log(struct node_text *t, const struct node_log *l)
 {
-    const struct node_log *l = &receipt->logs[log];
     node_text_open(t, '{');
     put_addr(t, "address", &l->addr);
     node_text_key(t, "topics");
@@ -217,6 +215,12 @@ void node_rpc_put_log(struct node_text *t, const struct node_rpc_site *site,
     node_text_close(t, ']');
     node_text_key(t, "data");
     node_text_hex(t, l->data.ptr, l->data.len);
+}
+
+void node_rpc_put_log(struct node_text *t, const struct node_rpc_site *site,
+                      const struct node_receipt *receipt, uint32_t log)
+{
+    open_log(t, &receipt->logs[log]);
     put_hash(t, "blockHash", site->block_hash);
     put_quantity(t, "blockNumber", site->height);
     put_quantity(t, "blockTimestamp", site->timestamp_s);
@@ -245,7 +249,7 @@ static struct td_addr creation_address(const struct exec_tx *tx)
 }
 
 static void put_logs(struct node_text *t, const struct node_rpc_site *site,
-                     const struct node_receipt *receipt)
+                     const struct node_receipt *receipt, enum node_rpc_logs logs)
 {
     struct exec_bloom bloom;
     node_rpc_bloom(&bloom, receipt, 1);
@@ -253,7 +257,12 @@ static void put_logs(struct node_text *t, const struct node_rpc_site *site,
     node_text_open(t, '[');
     for (uint32_t i = 0; i < receipt->log_count && !t->failed; i++) {
         node_text_item(t);
-        node_rpc_put_log(t, site, receipt, i);
+        if (logs == NODE_RPC_LOGS_FULL) {
+            node_rpc_put_log(t, site, receipt, i);
+        } else {
+            open_log(t, &receipt->logs[i]);
+            node_text_close(t, '}');
+        }
     }
     node_text_close(t, ']');
     node_text_key(t, "logsBloom");
@@ -262,7 +271,7 @@ static void put_logs(struct node_text *t, const struct node_rpc_site *site,
 
 void node_rpc_put_receipt_members(struct node_text *t, const struct node_rpc_backend *b,
                                   const struct node_block *block, const struct exec_tx *tx,
-                                  const struct node_receipt *receipt, bool logs)
+                                  const struct node_receipt *receipt, enum node_rpc_logs logs)
 {
     const struct node_rpc_site site = node_rpc_site_of(block);
     struct td_hash alias;
@@ -290,8 +299,8 @@ void node_rpc_put_receipt_members(struct node_text *t, const struct node_rpc_bac
     } else {
         put_null(t, "contractAddress");
     }
-    if (logs) {
-        put_logs(t, &site, receipt);
+    if (logs != NODE_RPC_LOGS_NULL) {
+        put_logs(t, &site, receipt, logs);
     } else {
         put_null(t, "logs");
         put_null(t, "logsBloom");
@@ -313,14 +322,15 @@ void node_rpc_put_receipt_members(struct node_text *t, const struct node_rpc_bac
 
 enum td_error node_rpc_put_block_receipt(struct node_text *t, const struct node_rpc_backend *b,
                                          const struct node_block *block,
-                                         const struct node_receipt *receipt, struct td_arena *arena)
+                                         const struct node_receipt *receipt,
+                                         enum node_rpc_logs logs, struct td_arena *arena)
 {
     const struct td_arena_mark mark = td_arena_mark(arena);
     struct exec_tx tx;
     const enum td_error err = node_rpc_block_tx(&tx, b->genesis, block, receipt, arena);
     if (err == TD_OK) {
         node_text_open(t, '{');
-        node_rpc_put_receipt_members(t, b, block, &tx, receipt, true);
+        node_rpc_put_receipt_members(t, b, block, &tx, receipt, logs);
         node_text_close(t, '}');
     }
     td_arena_rewind(arena, mark);

@@ -15,16 +15,21 @@ struct node_rpc_site {
 /* A transaction of a block or of the pool (site and receipt NULL), sender filled. */
 void node_rpc_put_tx(struct node_text *t, const struct exec_tx *tx,
                      const struct node_rpc_site *site, const struct node_receipt *receipt);
+enum node_rpc_logs {
+    NODE_RPC_LOGS_NULL, /* and their bloom too */
+    NODE_RPC_LOGS_BARE, /* address, topics and data */
+    NODE_RPC_LOGS_FULL,
+};
+
 /* `block` with payload; `arena` is scratch.  TD_E_CORRUPT, TD_E_NOSPACE. */
-TD_MUST_CHECK enum td_error node_rpc_put_block_receipt(struct node_text *t,
-                                                       const struct node_rpc_backend *b,
-                                                       const struct node_block *block,
-                                                       const struct node_receipt *receipt,
-                                                       struct td_arena *arena);
-/* As members of an open object.  Without `logs`, those and their bloom are null. */
+TD_MUST_CHECK enum td_error
+node_rpc_put_block_receipt(struct node_text *t, const struct node_rpc_backend *b,
+                           const struct node_block *block, const struct node_receipt *receipt,
+                           enum node_rpc_logs logs, struct td_arena *arena);
+/* As members of an open object. */
 void node_rpc_put_receipt_members(struct node_text *t, const struct node_rpc_backend *b,
                                   const struct node_block *block, const struct exec_tx *tx,
-                                  const struct node_receipt *receipt, bool logs);
+                                  const struct node_receipt *receipt, enum node_rpc_logs logs);
 void node_rpc_put_log(struct node_text *t, const struct node_rpc_site *site,
                       const struct node_receipt *receipt, uint32_t log);
 

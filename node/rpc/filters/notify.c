@@ -243,7 +243,7 @@ static enum td_error tell_receipts(struct tell *k, const struct node_block *bloc
         }
         node_text_item(&k->logs);
         err = node_rpc_put_block_receipt(&k->logs, &k->rpc->backend, block, &block->receipts[i],
-                                         arena);
+                                         NODE_RPC_LOGS_FULL, arena);
     }
     if (err != TD_OK || k->logs.len == from)
         return err;

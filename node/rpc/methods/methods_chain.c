@@ -199,11 +199,13 @@ static void uncle_by_hash(struct node_rpc_call *c)
         node_rpc_answer_null(c);
 }
 
-static void block_receipts(struct node_rpc_call *c)
+/* From index `first` on, until the answer has more than `enough` bytes. */
+static void answer_receipts(struct node_rpc_call *c, uint64_t first, size_t enough,
+                            enum node_rpc_logs logs)
 {
     struct node_rpc_block_ref ref;
     struct node_block block;
-    if (!node_rpc_params(c, 1, 1) || !node_rpc_param_state_block(c, 0, &ref))
+    if (!node_rpc_param_state_block(c, 0, &ref))
         return;
     block.receipt_count = 0; /* of the pending block */
     enum td_error err = ref.pending ? TD_OK : node_rpc_load_ref(c, &ref, true, true, &block);
@@ -214,14 +216,31 @@ static void block_receipts(struct node_rpc_call *c)
     if (err != TD_OK)
         return;
     node_text_open(&c->out, '[');
-    for (uint32_t i = 0; i < block.receipt_count && err == TD_OK && !c->out.failed; i++) {
+    for (uint64_t i = first;
+         i < block.receipt_count && err == TD_OK && !c->out.failed && c->out.len <= enough; i++) {
         node_text_item(&c->out);
         err = node_rpc_put_block_receipt(&c->out, &c->rpc->backend, &block, &block.receipts[i],
-                                         &c->worker->arena);
+                                         logs, &c->worker->arena);
     }
     node_text_close(&c->out, ']');
     node_rpc_fail_error(c, err, "receipts");
     node_rpc_answer(c);
+}
+
+static void block_receipts(struct node_rpc_call *c)
+{
+    if (node_rpc_params(c, 1, 1))
+        answer_receipts(c, 0, SIZE_MAX, NODE_RPC_LOGS_FULL);
+}
+
+/* The logs of one transaction have at most 5 MiB in this form, so a page fits where a block's
+ * receipts do not. */
+static void receipt_page(struct node_rpc_call *c)
+{
+    constexpr size_t PAGE_BYTES = 1u << 20;
+    uint64_t first;
+    if (node_rpc_params(c, 2, 2) && node_rpc_param_u64(c, 1, &first))
+        answer_receipts(c, first, PAGE_BYTES, NODE_RPC_LOGS_BARE);
 }
 
 const struct node_rpc_method NODE_RPC_CHAIN[] = {
@@ -241,5 +260,6 @@ const struct node_rpc_method NODE_RPC_CHAIN[] = {
     {.name = "eth_getUncleByBlockNumberAndIndex", .prepare = uncle_by_number},
     {.name = "eth_getUncleByBlockHashAndIndex", .prepare = uncle_by_hash},
     {.name = "eth_getBlockReceipts", .prepare = block_receipts},
+    {.name = "tandem_getReceiptPage", .prepare = receipt_page},
     {.name = NULL},
 };

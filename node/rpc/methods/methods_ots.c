@@ -112,7 +112,7 @@ static void put_pair(struct node_rpc_call *c, struct node_text *receipts,
     node_text_item(receipts);
     node_text_open(receipts, '{');
     node_rpc_put_receipt_members(receipts, &c->rpc->backend, block, &tx, &block->receipts[index],
-                                 !brief);
+                                 brief ? NODE_RPC_LOGS_NULL : NODE_RPC_LOGS_FULL);
     put_decimal(receipts, "timestamp", site.timestamp_s);
     node_text_close(receipts, '}');
 }

@@ -206,7 +206,7 @@ static bool answer_receipt(struct node_rpc_call *c, const struct td_hash *hash)
         return false;
     if (err == TD_OK)
         err = node_rpc_put_block_receipt(&c->out, &c->rpc->backend, &block, receipt,
-                                         &c->worker->arena);
+                                         NODE_RPC_LOGS_FULL, &c->worker->arena);
     node_rpc_fail_error(c, err, "receipt");
     node_rpc_answer(c);
     return true;

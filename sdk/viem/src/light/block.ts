@@ -82,8 +82,11 @@ export class Block {
     };
   }
 
-  /** Throws unless `result` has the receipts of this block. What follows from a sender is as unchecked as that is. */
-  verifyReceipts(result: unknown): Receipt[] {
+  /**
+   * Throws unless `result` has the receipts of this block. What follows from a sender is as unchecked as that is. Bare
+   * logs have only what the root binds.
+   */
+  verifyReceipts(result: unknown, logs: "full" | "bare"): Receipt[] {
     const { header, transactions } = this,
       answers = readList(result, "the list of receipts", transactions.length).map((one) =>
         readObject(one, "a receipt"),
@@ -121,7 +124,8 @@ export class Block {
         })),
         tandem: { ...readObject(answer.tandem ?? {}, "tandem"), ...(alias !== hash && { entryHash: alias }) },
       };
-      checkReceipt(answer, receipt, transaction);
+      if (logs === "full") checkReceipt(answer, receipt, transaction);
+      else checkReceipt({ ...answer, logs: [] }, { ...receipt, logs: [] }, transaction);
       return receipt;
     });
   }

@@ -5,7 +5,7 @@ import { type Header, parentHasHeader, verifyHeader } from "./header.js";
 import type { Read } from "./reader.js";
 import type { Signers } from "./signers.js";
 import type { Cursor } from "./state-proof.js";
-import { UnverifiedRequestError, unverifiable } from "./untrusted.js";
+import { UnverifiedRequestError, readList, unverifiable } from "./untrusted.js";
 
 /** A block, and its receipts, which are fetched when they are first needed. */
 export type Contents = { block: Block; receipts: () => Promise<Receipt[]> };
@@ -25,6 +25,23 @@ async function askFor(read: Read, method: string, number: bigint, ...more: unkno
   if (result === null)
     throw new UnverifiedRequestError(`The node lacks block ${number}. Try again, or use another node.`);
   return result;
+}
+
+async function askInPages(read: Read, { header, transactions }: Block): Promise<unknown[]> {
+  const all: unknown[] = [];
+  while (all.length < transactions.length) {
+    const page = await askFor(read, "tandem_getReceiptPage", BigInt(header.number), numberToHex(all.length));
+    all.push(...readList(page, "a page of receipts", 1, transactions.length - all.length));
+  }
+  return all;
+}
+
+/** Anybody can fill a block with more logs than one answer holds. If pages fail too, the first error says more. */
+function receiptsOf(read: Read, block: Block): Promise<Receipt[]> {
+  return askFor(read, "eth_getBlockReceipts", BigInt(block.header.number)).then(
+    (result) => block.verifyReceipts(result, "full"),
+    async (error: Error) => block.verifyReceipts(await askInPages(read, block).catch(() => Promise.reject(error)), "bare"),
+  );
 }
 
 export class History {
@@ -80,8 +97,7 @@ export class History {
     if (blocks.size > BLOCKS_KEPT) blocks.delete(blocks.keys().next().value!);
     try {
       const block = await kept.block;
-      const receipts = () =>
-        (kept.receipts ??= askFor(read, "eth_getBlockReceipts", number).then((result) => block.verifyReceipts(result)));
+      const receipts = () => (kept.receipts ??= receiptsOf(read, block));
       return await use({ block, receipts });
     } catch (error) {
       blocks.delete(header.hash);

@@ -59,8 +59,11 @@ const GET_ETH_BALANCE = "0x4d2301cc",
 /** EIP-2935's contract. Its slots are outside the state tree, so a valid proof of one would have a false value. */
 const HISTORY = "0x0000f90827f1c53a10cb7a02335b175320002935";
 
+/** A block with 16,384 transactions is above what viem takes by default. */
+const ANSWER_BYTES_MAX = 64 << 20;
+
 const transportOf = (endpoint: string | Transport): Transport =>
-  typeof endpoint === "string" ? http(endpoint) : endpoint;
+  typeof endpoint === "string" ? http(endpoint, { maxResponseBodySize: ANSWER_BYTES_MAX }) : endpoint;
 const isLatest = (rest: unknown[]): boolean => rest.length <= 1 && (rest[0] ?? "latest") === "latest";
 const word = (value: bigint): Hex => numberToHex(value, { size: 32 });
 

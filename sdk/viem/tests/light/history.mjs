@@ -94,6 +94,21 @@ function testAnswers() {
     assert.equal((await client.getTransactionReceipt({ hash })).logs.length, 3, "a caller changed what is kept");
   });
 
+  scenario("receipts that exceed one answer come in pages, and are checked alike", async (chain, client, two) => {
+    const PAGE = "tandem_getReceiptPage";
+    chain.hooks[RECEIPTS] = () => Promise.reject(new Error("the answer is too large"));
+    assert.deepEqual(bare(await ask(client, RECEIPTS, "0x2")), bare(two.receipts));
+    assert.equal(count(chain, PAGE), 4);
+    for (const [lie, reason] of [
+      [(page) => page.map((one) => ({ ...one, logs: one.logs.slice(1) })), /not those of block 2/],
+      [(page) => page.map((one) => ({ ...one, gasUsed: "0x1" })), /gasUsed is not/],
+      [() => [], /too large/],
+    ]) {
+      chain.hooks[PAGE] = lie;
+      await refuses(ask(chain.client(), RECEIPT, hash), reason);
+    }
+  });
+
   scenario("logs match a filter as at a node, and only blocks whose bloom matches are read", async (chain, client) => {
     const found = async (criteria) => amounts(await ask(client, "eth_getLogs", { fromBlock: "0x1", ...criteria }));
     assert.deepEqual(await found({ address: ALICE }), []);

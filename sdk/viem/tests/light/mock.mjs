@@ -261,11 +261,11 @@ export class MockChain {
     return [...this.#blocks.values()].map(({ ledger }) => ledger);
   }
 
-  #history([first, full]) {
+  #history([first, second]) {
     const header = () => this.#ledger(first)?.header;
     const block = () => {
       const found = this.#ledger(first)?.block;
-      return found && !full ? { ...found, transactions: found.transactions.map(({ hash }) => hash) } : found;
+      return found && !second ? { ...found, transactions: found.transactions.map(({ hash }) => hash) } : found;
     };
     const { pending } = this,
       nowhere = { blockHash: null, blockNumber: null, blockTimestamp: null, transactionIndex: null };
@@ -275,6 +275,10 @@ export class MockChain {
       eth_getBlockByNumber: block,
       eth_getBlockByHash: block,
       eth_getBlockReceipts: () => this.#ledger(first)?.receipts,
+      tandem_getReceiptPage: () =>
+        this.#ledger(first)
+          ?.receipts.slice(Number(second), Number(second) + 2)
+          .map((one) => ({ ...one, logs: one.logs.map(({ address, topics, data }) => ({ address, topics, data })) })),
       eth_getTransactionReceipt: () =>
         this.#ledgers()
           .flatMap(({ receipts }) => receipts)
