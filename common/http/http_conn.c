@@ -404,6 +404,8 @@ static const char *head_objection(const struct node_http_conn *c, const struct n
     if (!no_host && !node_http_host_allowed(head->host, o->hosts, o->host_count))
         return "this host name is not served; add it to allowed_hosts under [rpc] or [ops] of the "
                "configuration, or use the IP address";
+    if (o->refuses_strangers && !node_http_origin_allowed(head, o->hosts, o->host_count))
+        return "pages of this site are not served; name its host with --allowed-host";
     *status = 415;
     if (head->encoded)
         return "Content-Encoding is not understood; send the body as it is";

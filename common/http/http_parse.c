@@ -253,6 +253,8 @@ static bool framing_header(struct node_http_head *h, struct node_http_fault *fau
             return refuse(fault, 400, "Host is sent twice");
         s->host = true;
         s->host_text = v;
+    } else if (same_text(name, "origin")) {
+        h->origin = v;
     } else if (same_text(name, "expect")) {
         if (!same_text(v, "100-continue"))
             return refuse(fault, 417, "of expectations only 100-continue is understood");
@@ -415,6 +417,36 @@ bool node_http_host_allowed(struct td_bytes host, const char *const *hosts, uint
             return true;
     }
     return false;
+}
+
+static struct td_bytes without_port(struct td_bytes host)
+{
+    size_t n = host.len;
+    while (n > 0 && is_digit(host.ptr[n - 1u]))
+        n--;
+    return n > 0 && host.ptr[n - 1u] == ':' ? td_bytes_of(host.ptr, n - 1u) : host;
+}
+
+bool node_http_origin_allowed(const struct node_http_head *head, const char *const *hosts,
+                              uint32_t host_count)
+{
+    static const char *const LOOPBACK[] = {"localhost", "*.localhost", "127.0.0.1", "[::1]"};
+    const struct td_bytes origin = head->origin;
+    if (origin.len == 0)
+        return true;
+    const uint8_t *colon = memchr(origin.ptr, ':', origin.len);
+    const size_t at = colon == NULL ? origin.len : (size_t)(colon - origin.ptr) + strlen("://");
+    if (at >= origin.len) /* "null", which any page can be by a sandboxed frame */
+        return false;
+    const struct td_bytes scheme = td_bytes_of(origin.ptr, (size_t)(colon - origin.ptr));
+    const struct td_bytes name = without_port(td_bytes_of(origin.ptr + at, origin.len - at));
+    bool allowed = (!same_text(scheme, "http") && !same_text(scheme, "https")) ||
+                   td_bytes_eq(name, without_port(head->host));
+    for (size_t i = 0; i < sizeof LOOPBACK / sizeof LOOPBACK[0]; i++)
+        allowed = allowed || host_matches(name, LOOPBACK[i]);
+    for (uint32_t i = 0; i < host_count; i++)
+        allowed = allowed || host_matches(name, hosts[i]);
+    return allowed;
 }
 
 /* ---- bodies */

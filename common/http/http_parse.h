@@ -67,9 +67,10 @@ enum node_http_method {
 /* Views lie in the head that was parsed. */
 struct node_http_head {
     enum node_http_method method;
-    struct td_bytes path;  /* without query; "*" of OPTIONS */
-    struct td_bytes query; /* with the "?"; empty: none */
-    struct td_bytes host;  /* of an absolute target, else of Host; empty: neither (HTTP/1.0) */
+    struct td_bytes path;   /* without query; "*" of OPTIONS */
+    struct td_bytes query;  /* with the "?"; empty: none */
+    struct td_bytes host;   /* of an absolute target, else of Host; empty: neither (HTTP/1.0) */
+    struct td_bytes origin; /* of the page that sends it; empty: no browser */
     bool http10;
     bool keep_alive;
     bool chunked;
@@ -91,6 +92,11 @@ bool node_http_head_parse(struct node_http_head *out, struct node_http_fault *fa
  * of `hosts`.  Else a page elsewhere had its own name point here (DNS rebinding).  In `hosts`,
  * "*.example.org" stands for every name below example.org and "*" for every name. */
 bool node_http_host_allowed(struct td_bytes host, const char *const *hosts, uint32_t host_count);
+
+/* Whether the request comes from no web page, or from one that is served by the same host, by
+ * loopback or by one of `hosts`.  A browser's extension, such as a wallet, is no page. */
+bool node_http_origin_allowed(const struct node_http_head *head, const char *const *hosts,
+                              uint32_t host_count);
 
 /* ---- bodies */
 

@@ -16,8 +16,9 @@
  *    second per address: HTTP is answered 429 beyond, a WebSocket is read more slowly.
  * 3. Whatever arrives ends in an answer or a close, never in an assert.  Errors of HTTP have a
  *    one-line text body that says what and what to do, and end the connection, except 429.
- * 4. CORS: any origin may POST JSON and read (the node has no cookies and no secrets to ride on);
- *    the Host header must be an IP address, localhost or one of `hosts` (DNS rebinding). */
+ * 4. CORS: any origin may POST JSON and read (the node has no cookies and no secrets to ride on),
+ *    but for refuses_strangers; the Host header must be an IP address, localhost or one of `hosts`
+ * (DNS rebinding). */
 #pragma once
 
 #include <event2/event.h>
@@ -55,6 +56,7 @@ struct node_http_options {
     uint32_t rate_per_ip;     /* 0: no limit */
     const char *const *hosts; /* borrowed: names that Host may have beside addresses, localhost */
     uint32_t host_count;
+    bool refuses_strangers;              /* pages that node_http_origin_allowed does not allow */
     const struct node_http_times *times; /* NULL: the defaults; copied */
     const struct td_log *log;            /* NULL: silent */
     bool keep_query;                     /* in `path`, below */

@@ -189,6 +189,7 @@ static int serve(struct dev *d, const struct node_cli *cli, const struct flags *
                                            .max_answer_bytes = backend.answer_bytes_max,
                                            .hosts = &f->allowed_host,
                                            .host_count = f->allowed_host != NULL,
+                                           .refuses_strangers = true,
                                            .ctx = &port,
                                            .request = node_rpc_request,
                                            .closed = node_rpc_closed};

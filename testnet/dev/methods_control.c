@@ -11,6 +11,8 @@
 /* evm_setIntervalMining is in seconds on anvil and in milliseconds on Hardhat. */
 #define LEAST_MILLISECONDS 100u
 #define MINING_MS_MAX UINT32_MAX
+/* evm_setTime takes a larger time as milliseconds, as Date.now() gives them. */
+#define SECONDS_MAX UINT64_C(1000000000000)
 
 bool dev_called_as(const struct node_rpc_call *c, const char *prefix)
 {
@@ -86,7 +88,10 @@ static void set_time(struct node_rpc_call *c)
 {
     struct dev *d = dev_of(c);
     uint64_t time;
-    if (!one_number(c, &time) || !is_not_past(c, time))
+    if (!one_number(c, &time))
+        return;
+    time = time > SECONDS_MAX ? time / 1000u : time;
+    if (!is_not_past(c, time))
         return;
     const int64_t was = d->plan.ahead;
     d->plan.ahead = (int64_t)time - (int64_t)dev_system_time();
@@ -148,11 +153,15 @@ static void mine_many(struct node_rpc_call *c)
         !optional(c, (struct node_rpc_place){.argument = 0}, node_rpc_param(c, 0), &count) ||
         !optional(c, (struct node_rpc_place){.argument = 1}, node_rpc_param(c, 1), &step))
         return;
+    const bool is_anvil = dev_called_as(c, "anvil_");
+    /* anvil adds the interval to its clock, which a fixed time between blocks ignores.  viem sends
+     * 0 where its caller names none. */
+    if (is_anvil && step == 0 && d->plan.interval != DEV_NOW)
+        step = DEV_NOW;
     /* `time` is a second after the parent's if the clock has not moved. */
     const uint64_t from =
         time == dev_head_time(d) + 1u || d->plan.interval != DEV_NOW ? dev_head_time(d) : time;
-    if (dev_called_as(c, "anvil_") && step != DEV_NOW && d->plan.pinned == DEV_NOW &&
-        from + step > time)
+    if (is_anvil && step != DEV_NOW && d->plan.pinned == DEV_NOW && from + step > time)
         time = from + step;
     if (mine_blocks(c, count, time, step))
         dev_answer_done(c, TD_OK);

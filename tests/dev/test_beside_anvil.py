@@ -148,8 +148,15 @@ def time(node):
     node("anvil_setBlockTimestampInterval", 7)
     before = node.time()
     node.mine(3)
+    node("anvil_mine", "0x3", "0x0")
     yield node.time() - before, node("anvil_removeBlockTimestampInterval"), node("anvil_removeBlockTimestampInterval")
     node("evm_setTime", 2 * LATER)
+    node("evm_mine")
+    yield node.time() // 1000
+    node("evm_increaseTime", 10000)
+    node("anvil_mine", "0x1", hex(1000))
+    yield node.time() // 1000
+    node("evm_setTime", 3 * LATER * 1000)
     node("evm_mine")
     yield node.time() // 1000
 

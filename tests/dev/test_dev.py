@@ -469,6 +469,11 @@ class BadInput(Case):
             url = process.says(r"listening on (http://127\.0\.0\.1:\d+)")[1]
             self.assertEqual([exchange(url, request("eth_sendTransaction", {"to": BOB}), {"Host": name})[0]
                               for name in ("chain", "other")], [200, 403])
+            pages = {"http://localhost:3000": 200, "http://127.0.0.1:5173": 200, "http://[::1]:80": 200,
+                     "https://chain": 200, "chrome-extension://wallet": 200, "https://stranger.example": 403,
+                     "http://localhost.stranger.example": 403, "http://203.0.113.7:80": 403, "null": 403}
+            self.assertEqual({page: exchange(url, request("eth_chainId"), {"Origin": page})[0] for page in pages},
+                             pages)
             process.says(r"block 1  0x\w{64}  21000 gas  success")
             self.assertIn(b'"timestamp":"0x3e8"', exchange(url, request("eth_getBlockByNumber", "0x0"))[1])
 
