@@ -347,7 +347,8 @@ static void work_run(void *ctx, struct node_job *jobs)
     (void)ctx;
     /* Of this thread alone (Linux): a state is read and hashed for seconds, and votes come first.
      */
-    (void)setpriority(PRIO_PROCESS, 0, WORK_NICE);
+    if (getpriority(PRIO_PROCESS, 0) < WORK_NICE)
+        (void)setpriority(PRIO_PROCESS, 0, WORK_NICE);
     for (struct node_job *j = jobs; j != NULL; j = j->next) {
         if (j->done == make_done)
             make_run((struct make_job *)j);

@@ -26,6 +26,7 @@
 #include "testnet/faults/links.h"
 #include "testnet/l1/l1_node.h"
 #include "testnet/l1/mock.h"
+#include "testnet/l1/resume.h"
 #include "testnet/network/folder.h"
 #include "testnet/network/make.h"
 #include "testnet/network/ports.h"
@@ -106,10 +107,13 @@ static int spawn_all(struct up *u)
                              strerror(errno));
     if (testnet_l1_start(&u->net, !u->detach) != 0)
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_IO, "cannot start L1: %s", strerror(errno));
+    int code = u->existing ? testnet_l1_check_resumed(&u->net, &u->cli, u->err) : NODE_EXIT_OK;
+    if (code != NODE_EXIT_OK)
+        return code;
     if (deploys_first(&u->net) && testnet_deploy_start(&u->net, !u->detach) != 0)
         return fail_to_serve(u);
     /* Hundreds of nodes that start keep the machine busy for minutes. */
-    int code = save(u);
+    code = save(u);
     if (code == NODE_EXIT_OK && testnet_is_large(&u->net))
         code = finish_deployment(u);
     if (code != NODE_EXIT_OK || u->stop)

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/core/hex.h"
 #include "base/host/file.h"
@@ -11,12 +10,11 @@
 #include "common/config/typed.h"
 #include "common/keys/keystore.h"
 #include "l1/deploy/plan.h"
+#include "testnet/l1/l1_node.h"
 #include "testnet/network/rpc.h"
 #include "testnet/services/chains.h"
 #include "testnet/services/services.h"
 
-#define LOOK_NS 20000000L
-#define LOOKS 3000u
 #define TIMEOUT_MS 5000u
 #define ANSWER_BYTES_MAX 65536u
 #define KEY_CHARS 64u
@@ -98,7 +96,6 @@ bool testnet_backing_give(const struct testnet *t, const char *key_file)
     struct node_http_client l1;
     struct td_addr deployer;
     struct td_wei own = td_wei_of_u64(ETHER);
-    uint64_t head;
     bool backs = true;
     if (!read_deployer(&deployer, key_file) || td_wei_mul_u64(&own, &own, OWN_ETHER, 0) != TD_OK)
         return testnet_owns_l1(t);
@@ -109,10 +106,7 @@ bool testnet_backing_give(const struct testnet *t, const char *key_file)
         node_http_client_free(&l1);
         return false;
     }
-    for (uint32_t i = 0; i < LOOKS && testnet_alive(&t->services[TESTNET_L1]) &&
-                         !testnet_rpc_number(&head, &l1, "eth_blockNumber", "[]");
-         i++)
-        nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
+    (void)testnet_l1_await(t, &l1);
     if (!is_paid(t) && testnet_owns_l1(t))
         (void)set_balance(&l1, account, own, &t->backing);
     else if (!is_paid(t))

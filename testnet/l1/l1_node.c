@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/core/assert.h"
@@ -12,6 +13,8 @@
 
 /* Of a block, as on mainnet. */
 #define GAS_LIMIT "60000000"
+#define LOOK_NS 20000000L
+#define LOOKS 3000u
 
 enum { PORT, CONTROL_PORT, BLOCK_SECONDS, EPOCH_SLOTS, FIRST_BLOCK, FIRST_TIME, ACCOUNTS };
 
@@ -134,6 +137,17 @@ bool testnet_l1_geth_command(struct testnet_l1_command *out, const struct testne
     add(out, "testnet.l1.geth.control", out->paths[1]);
     add(out, out->numbers[PORT], out->numbers[CONTROL_PORT]);
     return true;
+}
+
+bool testnet_l1_await(const struct testnet *t, struct node_http_client *l1)
+{
+    uint64_t head;
+    for (uint32_t i = 0; i < LOOKS && testnet_alive(&t->services[TESTNET_L1]); i++) {
+        if (testnet_rpc_number(&head, l1, "eth_blockNumber", "[]"))
+            return true;
+        nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
+    }
+    return false;
 }
 
 bool testnet_l1_mine(struct node_http_client *l1, uint32_t blocks, uint32_t seconds)

@@ -24,6 +24,9 @@ bool testnet_l1_hardhat_command(struct testnet_l1_command *out, const struct tes
  * outside a checkout, or when geth is neither at $GETH nor in build-tools/bin. */
 bool testnet_l1_geth_command(struct testnet_l1_command *out, const struct testnet *t);
 
+/* Waits a minute at most for the network's own L1 to answer.  False also if it has ended. */
+bool testnet_l1_await(const struct testnet *t, struct node_http_client *l1);
+
 /* Give a new L1 the backlog of its profile.  False while the node does not answer; call again. */
 bool testnet_l1_prepare(const struct testnet *t, struct node_http_client *l1);
 

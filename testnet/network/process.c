@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -57,7 +56,7 @@ static _Noreturn void become(const struct testnet_program *p, char **env, pid_t 
         _exit(126);
     if (p->bound && getppid() != parent) /* it ended before it was asked for */
         _exit(126);
-    (void)setpriority(PRIO_PROCESS, 0, p->nice);
+    (void)!nice(p->nice);
     int in = open("/dev/null", O_RDONLY);
     int out = open(p->log, O_WRONLY | O_CREAT | O_APPEND, 0644);
     if (in < 0 || out < 0 || dup2(in, 0) < 0 || dup2(out, 1) < 0 || dup2(out, 2) < 0)

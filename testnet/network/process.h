@@ -14,7 +14,7 @@ struct testnet_program {
     char *const *argv;
     const char *log; /* appended to */
     bool bound;      /* it ends with this process, whatever ends this one */
-    int nice;        /* 0 to 19 */
+    int nice;        /* 0 to 19, on top of this process's */
 };
 /* Run it in a process group of its own, its environment without TANDEM_ variables.  0, or -1 with
  * errno. */
