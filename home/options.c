@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/core/assert.h"
@@ -14,6 +15,7 @@
 #include "base/host/log.h"
 #include "base/host/text.h"
 #include "common/codes.h"
+#include "common/config/legacy/defaults.h"
 #include "common/config/suggest.h"
 #include "common/exit_codes.h"
 #include "common/keys/token.h"
@@ -22,6 +24,7 @@
 extern char **environ;
 
 /* How much of a mistyped word is repeated, in bytes. */
+#define COPY_SUFFIX ".before-0.6"
 #define WORD_SHOWN 64
 #define NAME_SHOWN 32
 #define URL_SHOWN 256u
@@ -324,6 +327,8 @@ static int take(struct node_cli *cli, FILE *err, struct cursor *c)
     const char *digits = strncmp(word, "0x", 2) == 0 ? word + 2 : word;
     if (cli->word_count == cli->spec->words_max && strspn(digits, "0123456789abcdefABCDEF") == 64)
         return mistake(cli, err, "unexpected argument of 64 hex digits; keys are given as files");
+    if (cli->word_count == NODE_CLI_WORDS_MAX)
+        return mistake(cli, err, "more than %u arguments", NODE_CLI_WORDS_MAX);
     if (cli->word_count == cli->spec->words_max)
         return mistake(cli, err, "unexpected argument \"%.*s\"", WORD_SHOWN, word);
     cli->words[cli->word_count++] = word;
@@ -426,7 +431,11 @@ static int load_file(struct node_cli *cli, FILE *err)
         return node_cli_fail(cli, err, errno == ENOENT ? NODE_EXIT_NO_INPUT : NODE_EXIT_IO,
                              "%s: %s\nName a file that this user can read: --config FILE",
                              cli->file, strerror(errno));
-    enum td_error e = node_config_file(&cli->config, &why, cli->file, td_bytes_of(text, len));
+    char *migrated = node_config_migrate(td_bytes_of(text, len));
+    enum td_error e =
+        node_config_file(&cli->config, &why, cli->file,
+                         migrated != NULL ? td_bytes_of_text(migrated) : td_bytes_of(text, len));
+    free(migrated);
     free(text);
     return e == TD_OK ? NODE_EXIT_OK : node_cli_fail(cli, err, NODE_EXIT_CONFIG, "%s", why.text);
 }
@@ -470,6 +479,43 @@ static void warn_of_variables(const struct node_cli *cli, FILE *err)
                                             .hint = "`tandem config defaults` lists the options",
                                             .fields = fields,
                                             .field_count = 1});
+}
+
+static void tell_of_copy(const struct node_cli *cli, FILE *err, const char *copy)
+{
+    const bool is_json = strcmp(node_config_text(&cli->config, NODE_OPT_LOG_FORMAT), "json") == 0;
+    struct td_log log;
+    td_log_init(&log, TD_LOG_INFO, is_json ? TD_LOG_JSON : TD_LOG_TEXT, NULL, td_clock_system(),
+                (struct td_log_sink){.put = put_line, .ctx = err});
+    TD_LOG(&log, TD_LOG_INFO, "config", "the defaults that the file listed are commented out",
+           TD_LOG_STR("copy", copy));
+}
+
+/* Its owner, its mode and a link to it stay as they are. */
+static bool may_replace(const char *path, struct stat *status)
+{
+    return lstat(path, status) == 0 && S_ISREG(status->st_mode) &&
+           (status->st_mode & S_IWUSR) != 0 && status->st_uid == geteuid();
+}
+
+void node_cli_migrate(const struct node_cli *cli, FILE *err)
+{
+    char copy[NODE_PATH_BYTES + sizeof COPY_SUFFIX];
+    struct stat status;
+    struct td_bytes old = {0};
+    if (may_replace(cli->file, &status))
+        old.ptr = td_file_read(cli->file, NODE_TOML_BYTES_MAX, &old.len);
+    char *migrated = old.ptr != NULL ? node_config_migrate(old) : NULL;
+    (void)snprintf(copy, sizeof copy, "%s" COPY_SUFFIX, cli->file);
+    if (migrated != NULL) {
+        const unsigned mode = status.st_mode & 0777;
+        const struct td_bytes text = td_bytes_of_text(migrated);
+        if (td_file_replace_shared(copy, mode, &old, 1) == 0 &&
+            td_file_replace_shared(cli->file, mode, &text, 1) == 0)
+            tell_of_copy(cli, err, copy);
+    }
+    free(migrated);
+    free((void *)old.ptr);
 }
 
 int node_cli_load(struct node_cli *cli, FILE *err)

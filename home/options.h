@@ -25,8 +25,8 @@
 #define NODE_PATH_BYTES 4096u
 /* Every option given once and half of them again. */
 #define NODE_CLI_SETTINGS_MAX 64u
-#define NODE_CLI_URLS_MAX 64u   /* no command takes as many */
-#define NODE_CLI_WORDS_MAX 300u /* runs of a batch */
+#define NODE_CLI_URLS_MAX 64u    /* no command takes as many */
+#define NODE_CLI_WORDS_MAX 1024u /* the witnesses of `exec block --each` */
 
 /* A flag of one command.  Exactly one of `seen` and `value` is set. */
 struct node_cli_flag {
@@ -75,6 +75,10 @@ int node_cli_parse(struct node_cli *cli, const struct node_cli_spec *spec, FILE 
  * node_cli_free after any result. */
 int node_cli_load(struct node_cli *cli, FILE *err);
 void node_cli_free(struct node_cli *cli);
+
+/* Loading migrates an earlier release's list of defaults in memory.  This rewrites the file too,
+ * and keeps a copy.  It leaves a link, a read-only file or another user's as it is. */
+void node_cli_migrate(const struct node_cli *cli, FILE *err);
 
 /* The path an option names, from HOME if it is relative, from the user's home after "~/";
  * HOME/fallback if it is empty. */

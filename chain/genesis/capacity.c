@@ -57,10 +57,18 @@ uint64_t node_capacity_target(const struct node_genesis *g, uint64_t capacity)
                                            : target;
 }
 
+uint64_t node_capacity_limit(const struct node_config *c)
+{
+    return c->values[NODE_OPT_PROVER_MAX_LAG_UNITS].origin == NODE_ORIGIN_DEFAULT
+               ? NODE_LAG_UNITS_UNSET
+               : (uint64_t)node_config_number(c, NODE_OPT_PROVER_MAX_LAG_UNITS);
+}
+
 uint64_t node_capacity_bound(uint64_t capacity, uint64_t max_lag_units)
 {
-    const bool ignored = capacity > 0 && max_lag_units == NODE_LAG_UNITS_DEFAULT;
-    return bft_backlog_bound(capacity, ignored ? 0 : max_lag_units);
+    const uint64_t unset = capacity > 0 ? 0 : NODE_LAG_UNITS_DEFAULT;
+    return bft_backlog_bound(capacity,
+                             max_lag_units == NODE_LAG_UNITS_UNSET ? unset : max_lag_units);
 }
 
 void node_capacity_review(const struct node_genesis *g, struct node_genesis_report *report)

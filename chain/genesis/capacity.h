@@ -4,6 +4,8 @@
 
 #include <stdint.h>
 
+#include "common/config/options.h"
+
 struct node_genesis;
 struct node_genesis_report;
 
@@ -12,6 +14,10 @@ struct node_genesis_report;
 
 /* The default of prover.max_lag_units. */
 #define NODE_LAG_UNITS_DEFAULT UINT64_C(432000000000)
+#define NODE_LAG_UNITS_UNSET UINT64_MAX
+
+/* prover.max_lag_units, or NODE_LAG_UNITS_UNSET. */
+uint64_t node_capacity_limit(const struct node_config *c);
 
 /* The least capacity that bears the chain's inbox, its empty blocks and, with the profile `fast`,
  * the least target.  With an absurd price of gas it exceeds NODE_CAPACITY_MAX. */
@@ -21,7 +27,7 @@ uint64_t node_capacity_min(const struct node_genesis *g);
 uint64_t node_capacity_target(const struct node_genesis *g, uint64_t capacity);
 
 /* The bound on unproven native units [P-7.7], or 0 for none.  `capacity` is 0 if the chain has
- * none, and only then does the default of prover.max_lag_units count. */
+ * none, and only then does NODE_LAG_UNITS_UNSET stand for the default. */
 uint64_t node_capacity_bound(uint64_t capacity, uint64_t max_lag_units);
 
 /* Gives the unproven native units above which leaders ask a tip.  A quarter of the bound holds

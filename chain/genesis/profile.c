@@ -85,13 +85,11 @@ static void set(struct node_config *c, enum node_option option, const char *text
     c->values[option].origin = NODE_ORIGIN_DEFAULT;
 }
 
-static void prefer(struct node_config *c, const struct node_config *general,
-                   enum node_option option, int64_t value, const char *unit)
+static void prefer(struct node_config *c, enum node_option option, int64_t value, const char *unit)
 {
     char text[32];
     (void)snprintf(text, sizeof text, "%" PRId64 "%s", value, unit);
-    if (c->values[option].origin <= NODE_ORIGIN_FILE &&
-        node_config_number(c, option) == node_config_number(general, option))
+    if (c->values[option].origin == NODE_ORIGIN_DEFAULT)
         set(c, option, text);
 }
 
@@ -108,7 +106,7 @@ static void widen_gas_cap(struct node_config *c, const struct node_genesis *g)
     struct node_config general;
     node_config_init(&general);
     if (gas > node_config_number(&general, NODE_OPT_RPC_GAS_CAP))
-        prefer(c, &general, NODE_OPT_RPC_GAS_CAP, gas, "");
+        prefer(c, NODE_OPT_RPC_GAS_CAP, gas, "");
     node_config_reset(&general);
 }
 
@@ -119,13 +117,12 @@ uint32_t node_profile_scale(const struct node_genesis *g)
     return g->profile == NODE_PROFILE_FAST ? FAST_BLOCKS_PER_SECOND : 1u;
 }
 
-static void pace_sequencer(struct node_config *c, const struct node_config *general,
-                           const struct node_genesis *g)
+static void pace_sequencer(struct node_config *c, const struct node_genesis *g)
 {
-    prefer(c, general, NODE_OPT_SEQUENCER_BLOCK_GAP, 1000 / SINGLE_BLOCKS_PER_SECOND, "ms");
-    prefer(c, general, NODE_OPT_MEMPOOL_IDLE_WAIT, SINGLE_DELTA_MS, "ms");
+    prefer(c, NODE_OPT_SEQUENCER_BLOCK_GAP, 1000 / SINGLE_BLOCKS_PER_SECOND, "ms");
+    prefer(c, NODE_OPT_MEMPOOL_IDLE_WAIT, SINGLE_DELTA_MS, "ms");
     /* As much as a chain with one block a second could be made to prove. */
-    prefer(c, general, NODE_OPT_SEQUENCER_GAS_PER_SECOND, (int64_t)g->params.gas_limit, "");
+    prefer(c, NODE_OPT_SEQUENCER_GAS_PER_SECOND, (int64_t)g->params.gas_limit, "");
 }
 
 void node_profile_configure(struct node_config *c, const struct node_genesis *g)
@@ -141,10 +138,10 @@ void node_profile_configure(struct node_config *c, const struct node_genesis *g)
         return;
     node_config_init(&general);
     for (size_t i = 0; i < sizeof IN_BLOCKS / sizeof IN_BLOCKS[0]; i++)
-        prefer(c, &general, IN_BLOCKS[i],
-               node_profile_scale(g) * node_config_number(&general, IN_BLOCKS[i]), "");
+        prefer(c, IN_BLOCKS[i], node_profile_scale(g) * node_config_number(&general, IN_BLOCKS[i]),
+               "");
     if (g->profile == NODE_PROFILE_SINGLE)
-        pace_sequencer(c, &general, g);
+        pace_sequencer(c, g);
     node_config_reset(&general);
 }
 

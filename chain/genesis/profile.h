@@ -30,8 +30,7 @@ void node_profile_apply(struct node_genesis *g, enum node_profile profile);
 bool node_profile_set(struct node_genesis *g, struct node_genesis_report *report, const char *key,
                       const char *text);
 
-/* Replace general defaults by this chain's.  A default that the file repeats counts as one, because
- * `tandem init` writes them all; one from the environment or a flag stays. */
+/* Replace general defaults by this chain's.  A value that is set stays, whatever it is. */
 void node_profile_configure(struct node_config *c, const struct node_genesis *g);
 
 /* Milliseconds between blocks under load, and between empty ones, with the nodes' default settings.

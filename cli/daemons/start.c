@@ -269,6 +269,8 @@ int node_start_run(FILE *out, FILE *err, int argc, char **argv)
     if (code == NODE_EXIT_OK)
         code = node_home_options(&s->cli, err);
     if (code == NODE_EXIT_OK)
+        node_cli_migrate(&s->cli, err);
+    if (code == NODE_EXIT_OK)
         code = node_page_files_load(&s->run.page_files, &s->cli, err);
     if (code == NODE_EXIT_OK && settle &&
         node_config_count(&s->cli.config, NODE_OPT_L1_ENDPOINTS) == 0)

@@ -227,14 +227,13 @@ static void check_sole(struct doctor *d)
 /* `rpc` is NULL if L1 does not answer, which other checks say. */
 static void check_bound(struct doctor *d, struct l1_rpc *rpc)
 {
-    const uint64_t limit =
-        (uint64_t)node_config_number(&d->cli.config, NODE_OPT_PROVER_MAX_LAG_UNITS);
+    const uint64_t limit = node_capacity_limit(&d->cli.config);
     uint64_t capacity = d->genesis->proving_capacity;
     struct node_l1_at at = {.rpc = rpc};
     if (rpc != NULL && (l1_rpc_head(rpc, L1_LATEST, &at.head) != TD_OK ||
                         node_l1_read_capacity(&at, &d->genesis->contract, &capacity) != TD_OK))
         return;
-    if (capacity == 0 && (limit == 0 || limit == NODE_LAG_UNITS_DEFAULT))
+    if (capacity == 0 && (limit == 0 || limit == NODE_LAG_UNITS_UNSET))
         doctor_say(
             d, "capacity", DOCTOR_WARN,
             "the chain has none, so one leader can outrun the provers and drop final blocks: "

@@ -235,7 +235,7 @@ static void check_fee_cap(struct doctor *d)
         doctor_say(
             d, "fee cap", DOCTOR_WARN,
             "none, so a tip in the wrong unit can cost a user a fortune; for a cap of 1 ether, "
-            "set rpc.tx_fee_cap_gwei = " NODE_TX_FEE_CAP_NEW_GWEI);
+            "set rpc.tx_fee_cap_gwei = 1000000000");
 }
 
 void doctor_check_network(struct doctor *d)

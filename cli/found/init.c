@@ -91,14 +91,6 @@ static int choose_address(struct node_init *n)
     return node_init_choose(n, "--address", NODE_OPT_P2P_LISTEN, text);
 }
 
-/* A home may be in use without a tandem.toml, but not without a transport key. */
-static bool is_new_home(const struct node_init *n)
-{
-    char key[NODE_PATH_BYTES];
-    node_cli_home_path(key, n->cli, "keys/transport.key");
-    return access(n->cli->file, F_OK) != 0 && access(key, F_OK) != 0;
-}
-
 static int choose_options(struct node_init *n)
 {
     const struct node_init_flags *f = &n->flags;
@@ -107,8 +99,6 @@ static int choose_options(struct node_init *n)
     if (code == NODE_EXIT_OK && f->follower && is_default(n, NODE_OPT_NODE_ROLE) &&
         access(n->cli->file, F_OK) != 0)
         code = node_init_choose(n, "a home without a key", NODE_OPT_NODE_ROLE, "follower");
-    if (code == NODE_EXIT_OK && !n->chosen[NODE_OPT_RPC_TX_FEE_CAP] && is_new_home(n))
-        code = node_init_choose(n, "a new home", NODE_OPT_RPC_TX_FEE_CAP, NODE_TX_FEE_CAP_NEW_GWEI);
     if (code == NODE_EXIT_OK && f->l1 != NULL)
         code = node_init_choose(n, "--l1", NODE_OPT_L1_ENDPOINTS, f->l1);
     if (code == NODE_EXIT_OK && f->protocol != NULL)
@@ -142,6 +132,7 @@ static int plan_config(struct node_init *n)
     const bool exists = access(cli->file, F_OK) == 0;
     if (exists && !n->any_chosen)
         return NODE_EXIT_OK;
+    node_cli_migrate(cli, n->err);
     n->config_text = exists ? (char *)td_file_read(cli->file, NODE_TOML_BYTES_MAX, &len)
                             : node_settings_template(n->chosen);
     if (n->config_text == NULL)

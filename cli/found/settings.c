@@ -119,6 +119,7 @@ static bool try_edit(struct edit *e, const char *from, const char *to, const cha
     bool good = parse(&after, edited);
     for (enum node_option i = 0; good && i < NODE_OPTIONS_COUNT; i++)
         good = node_config_same(&after, i == e->option ? e->wanted : &e->before, i);
+    good = good && after.values[e->option].origin == NODE_ORIGIN_FILE;
     node_config_reset(&after);
     free(good ? *e->text : edited);
     if (good)
@@ -169,21 +170,8 @@ bool node_settings_put(char **text, const struct node_config *wanted, enum node_
     struct edit e = {.text = text, .wanted = wanted, .option = option};
     bool good = parse(&e.before, *text);
     const struct node_option_value *old = &e.before.values[option];
-    if (good && !node_config_same(&e.before, wanted, option))
+    if (good && (old->origin != NODE_ORIGIN_FILE || !node_config_same(&e.before, wanted, option)))
         good = old->origin == NODE_ORIGIN_FILE ? replace(&e, old->line) : insert(&e);
     node_config_reset(&e.before);
     return good;
-}
-
-bool node_config_same(const struct node_config *a, const struct node_config *b,
-                      enum node_option option)
-{
-    const struct node_option_value *v = &a->values[option], *w = &b->values[option];
-    bool same = v->count == w->count;
-    for (uint32_t i = 0; same && i < v->count; i++) {
-        const struct node_option_item *x = &v->items[i], *y = &w->items[i];
-        same = x->number == y->number && (x->text == NULL) == (y->text == NULL) &&
-               (x->text == NULL || strcmp(x->text, y->text) == 0);
-    }
-    return same;
 }

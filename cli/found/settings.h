@@ -11,7 +11,3 @@ char *node_settings_template(const bool chosen[NODE_OPTIONS_COUNT]);
  * edit is parsed back and kept only if it changes that option and no other.  False, and *text is
  * unchanged, when the file's layout allows none, as with an inline table. */
 bool node_settings_put(char **text, const struct node_config *wanted, enum node_option option);
-
-/* Whether both have the same value for `option`, wherever it came from. */
-bool node_config_same(const struct node_config *a, const struct node_config *b,
-                      enum node_option option);

@@ -422,6 +422,19 @@ const struct node_option_item *node_config_item(const struct node_config *c,
     return &c->values[option].items[index];
 }
 
+bool node_config_same(const struct node_config *a, const struct node_config *b,
+                      enum node_option option)
+{
+    const struct node_option_value *v = &a->values[option], *w = &b->values[option];
+    bool same = v->count == w->count;
+    for (uint32_t i = 0; same && i < v->count; i++) {
+        const struct node_option_item *x = &v->items[i], *y = &w->items[i];
+        same = x->number == y->number && (x->text == NULL) == (y->text == NULL) &&
+               (x->text == NULL || strcmp(x->text, y->text) == 0);
+    }
+    return same;
+}
+
 /* ---- printing */
 
 /* URLs as the log has them: without credentials and access keys. */
@@ -501,6 +514,7 @@ void node_config_print(const struct node_config *c, FILE *out, bool origins)
         print_section(out, i);
         print_option(out, c, i, origins);
     }
+    fputs("\n" NODE_CONFIG_MARK "\n", out);
 }
 
 void node_config_print_commented(const struct node_config *c, FILE *out)
@@ -515,4 +529,5 @@ void node_config_print_commented(const struct node_config *c, FILE *out)
         fprintf(out, "# %s\n# expects %s\n", o->summary, expected);
         print_option(out, c, i, false);
     }
+    fputs("\n" NODE_CONFIG_MARK "\n", out);
 }

@@ -111,11 +111,11 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     INTEGER(RPC_ENVELOPES_PER_MINUTE, "rpc", "envelopes_per_minute", "10", 0, 1000000,
             "transactions that one address may send to /encrypted; 0: no limit"),
     /* Time is not checked within a frame, so this alone bounds one. */
-    INTEGER(
-        RPC_GAS_CAP, "rpc", "gas_cap", "50000000", 21000, 1000000000,
-        "most gas of a call or estimate; the default value grows with a block's gas, up to 2^28"),
-    GWEI(RPC_TX_FEE_CAP, "rpc", "tx_fee_cap_gwei", "0", 0, 9000000000 * WEI_PER_GWEI,
-         "most that a transaction may pay above the base fee; 0: no cap; new homes get 1 ether"),
+    INTEGER(RPC_GAS_CAP, "rpc", "gas_cap", "50000000", 21000, 1000000000,
+            "most gas of a call or estimate; unless it is set, it grows with a block's gas, up to "
+            "2^28"),
+    GWEI(RPC_TX_FEE_CAP, "rpc", "tx_fee_cap_gwei", "1000000000", 0, 9000000000 * WEI_PER_GWEI,
+         "most that a transaction may pay above the base fee; the default is 1 ether; 0: no cap"),
 
     SOCKET(OPS_LISTEN, "ops", "listen", "127.0.0.1:9645", "health, metrics and dashboard"),
     OPTION(OPS_ALLOWED_HOSTS, "ops", "allowed_hosts", HOST, true, "", NULL, 0, 0,
@@ -185,7 +185,7 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "concurrent proofs for each GPU; 0: its share of the cores, at most 16, and one for "
             "each 0.65 GiB beyond prover.mem_limit"),
     BYTES(PROVER_DEVICE_MEMORY, "prover", "device_memory", "0", 0, 64 * TIB,
-          "a worker's memory on its GPU; 0: 13/16 of prover.mem_limit, and up to four times that "
+          "a worker's memory on its GPU; 0: 13/16 of prover.mem_limit, and up to eight times that "
           "if a second worker still fits"),
     BYTES(PROVER_MEM_LIMIT, "prover", "mem_limit", "8589934592", 64 * MIB, 64 * TIB,
           "a worker's memory on the host; proofs need 3 GiB; `tandem "
@@ -208,7 +208,7 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     /* A day of five million units a second. */
     INTEGER(PROVER_MAX_LAG_UNITS, "prover", "max_lag_units", "432000000000", 0, INT64_C(1) << 53,
             "unproven native units at which transactions wait; on a chain with a proving capacity, "
-            "a value other than the default can only lower the bound; 0: no limit of its own"),
+            "a value that is set can only lower the bound; 0: no limit of its own"),
     TEXT(PROVER_SETUP, "prover", "setup", "", "set-up file for pairing proofs"),
     BOOLEAN(PROVER_WRAP, "prover", "wrap", "true",
             "a worker makes pairing proofs, if it has their set-up"),

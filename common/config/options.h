@@ -24,8 +24,8 @@
 #define NODE_OPTION_TEXT_MAX 1024u /* bytes of one string */
 #define NODE_OPTION_ITEMS_MAX NODE_TOML_ITEMS_MAX
 
-/* New homes get this rpc.tx_fee_cap_gwei, 1 ether.  The default is none, as in earlier releases. */
-#define NODE_TX_FEE_CAP_NEW_GWEI "1000000000"
+/* A file with this comment has no list of defaults to migrate (legacy/defaults.h). */
+#define NODE_CONFIG_MARK "# Each value in this file holds, even where it equals a default."
 
 enum node_option {
     NODE_OPT_NODE_NAME,
@@ -250,6 +250,10 @@ bool node_config_boolean(const struct node_config *c, enum node_option option);
 uint32_t node_config_count(const struct node_config *c, enum node_option option);
 const struct node_option_item *node_config_item(const struct node_config *c,
                                                 enum node_option option, uint32_t index);
+
+/* Whether both have the same value for `option`, wherever it came from. */
+bool node_config_same(const struct node_config *a, const struct node_config *b,
+                      enum node_option option);
 
 /* Print as TOML that node_config_file reads back to the same values.  `origins` puts behind each
  * line where it came from.  Credentials and access keys in URLs are printed as ***, then it does

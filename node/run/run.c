@@ -10,6 +10,7 @@
 #include "base/core/hex.h"
 #include "base/host/heap.h"
 #include "base/host/secret.h"
+#include "chain/genesis/capacity.h"
 #include "common/codes.h"
 #include "common/exit_codes.h"
 #include "home/notify.h"
@@ -93,7 +94,7 @@ static int start_shell(struct run *r, FILE *err)
         .prune = (uint64_t)node_config_number(c, NODE_OPT_STORAGE_PRUNE),
         .l1 = r->o.l1,
         .upgrade = upgrade_of(c),
-        .max_lag_units = (uint64_t)node_config_number(c, NODE_OPT_PROVER_MAX_LAG_UNITS),
+        .max_lag_units = node_capacity_limit(c),
         .max_uncommitted_blocks = (uint64_t)node_config_number(c, NODE_OPT_L1_MAX_LAG_BLOCKS),
         .max_unproven_blocks = (uint64_t)node_config_number(c, NODE_OPT_PROVER_MAX_LAG_BLOCKS),
         .archive = r->o.archive,

@@ -126,8 +126,8 @@ static void set_tip(struct node_shell *s, const struct node_backlog *is)
     struct shell_backlog *b = s->backlog;
     const uint64_t per_gas = exec_chain_prices(&s->o.genesis->params, 2).native_per_gas;
     /* A development chain may never be proven, unless it has named a bound. */
-    const bool asks =
-        is->known && !(s->o.genesis->development && is->bound == NODE_LAG_UNITS_DEFAULT);
+    const bool has_named = is->capacity > 0 || s->o.max_lag_units != NODE_LAG_UNITS_UNSET;
+    const bool asks = is->known && (has_named || !s->o.genesis->development);
     const uint64_t bound = asks ? is->bound : 0;
     b->tip = shell_backlog_tip(is->units, bound, per_gas);
     atomic_store(&b->quoted_tip,

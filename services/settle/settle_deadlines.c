@@ -60,8 +60,7 @@ static const char *read_urgency(struct settle *s)
     if (node_l1_read_capacity(&s->l1, &g->contract, &capacity) != TD_OK)
         return NULL;
     node_l1_delays(&delays, g->development);
-    const uint64_t bound = node_capacity_bound(
-        capacity, (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_MAX_LAG_UNITS));
+    const uint64_t bound = node_capacity_bound(capacity, node_capacity_limit(s->config.options));
     const uint64_t units = bound > 0 ? settle_plan_units(s, s->now.proven, UINT64_MAX) : 0;
     s->deadlines.nears_tip = bound > 0 && units >= node_capacity_tip_start(bound) / 2u;
     if (bound > 0 && units >= bound / 2u)

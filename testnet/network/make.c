@@ -240,20 +240,8 @@ static void print_portal(FILE *f, const struct testnet *t)
         fprintf(f, "fillers = [\"" LOOPBACK_URL "%u\"]\n", (unsigned)testnet_filler_port(t));
 }
 
-#define FEE_CAP_OPTION "tx_fee_cap_gwei = " NODE_TX_FEE_CAP_NEW_GWEI "\n"
-
-/* A new home does; one whose file at `path` is without it goes on taking any fee. */
-static bool gets_fee_cap(const char *path)
-{
-    size_t len;
-    char *before = (char *)td_file_read(path, NODE_TOML_BYTES_MAX, &len);
-    const bool gets = before == NULL || strstr(before, "\n" FEE_CAP_OPTION) != NULL;
-    free(before);
-    return gets;
-}
-
 static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65], uint32_t node,
-                         const char *signer_id, bool fee_cap)
+                         const char *signer_id)
 {
     char url[TESTNET_URL_BYTES];
     fprintf(f,
@@ -281,10 +269,10 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
             "ws = \"127.0.0.1:%u\"\nnamespaces = [\"eth\", \"net\", \"web3\", \"tandem\", "
             "\"txpool\", \"debug\", \"trace\", \"ots\", \"erigon\"]\n"
             "js_tracers = true\nrate_per_ip = 0\n"
-            "%s%s%s\n[ops]\nlisten = \"127.0.0.1:%u\"\n%s\n"
+            "%s%s\n[ops]\nlisten = \"127.0.0.1:%u\"\n%s\n"
             "[storage]\nmin_free_bytes = %u\n%s\n[prover]\nmode = \"%s\"\n",
             (unsigned)testnet_http_port(t, node), (unsigned)testnet_ws_port(t, node),
-            testnet_is_large(t) ? "threads = 2\n" : "", fee_cap ? FEE_CAP_OPTION : "",
+            testnet_is_large(t) ? "threads = 2\n" : "",
             node == 0 && testnet_has_payer(t) ? PAYER_OPTIONS : "",
             (unsigned)testnet_ops_port(t, node), node == 0 ? "traces = true\n" : "", MIN_FREE_BYTES,
             node == 0 && t->profile != NODE_PROFILE_SINGLE ? "address_index = true\n" : "",
@@ -353,11 +341,10 @@ static int write_config(const struct testnet *t, const struct node_cli *cli, FIL
                                  strerror(errno));
     }
     testnet_path(path, t, node, "tandem.toml");
-    const bool fee_cap = gets_fee_cap(path);
     FILE *f = fopen(path, "we");
     bool good = f != NULL;
     if (good) {
-        print_config(f, t, ids, node, signer_id, fee_cap);
+        print_config(f, t, ids, node, signer_id);
         good = !ferror(f);
     }
     if (f != NULL && fclose(f) != 0)

@@ -677,7 +677,8 @@ Test(genesis, the_profile_replaces_defaults_and_nothing_that_an_operator_chose)
         TD_OK, "%s", why.text);
     cr_assert_eq(node_config_flag(&c, &why, "mempool.idle_wait", "200ms"), TD_OK);
     node_profile_configure(&c, &g);
-    cr_expect_eq(node_config_number(&c, NODE_OPT_L1_MAX_LAG_BLOCKS), 2160000);
+    cr_expect_eq(node_config_number(&c, NODE_OPT_L1_MAX_LAG_BLOCKS), 10800);
+    cr_expect_eq(node_config_number(&c, NODE_OPT_PROVER_BATCH_BLOCKS), 60000);
     cr_expect_eq(node_config_number(&c, NODE_OPT_PROVER_MAX_LAG_BLOCKS), 7);
     cr_expect_eq(node_config_number(&c, NODE_OPT_MEMPOOL_IDLE_WAIT), 200000000);
     cr_expect_eq(node_config_number(&c, NODE_OPT_SEQUENCER_BLOCK_GAP), 5000000);

@@ -2,6 +2,7 @@
 """`tandem init`: one go, any order, and never an empty guard for a key that may have signed.  Also the addresses and
 amounts that other commands take.  Usage: test_init.py TANDEM"""
 import pathlib
+import re
 import shutil
 import sys
 import tomllib
@@ -18,7 +19,7 @@ class Init(Case):
         for line in filter(None, lines):
             if line.startswith("["):
                 section = line.strip("[]")
-            else:
+            elif not line.startswith("#"):
                 values[f"{section}.{line.split(' = ')[0]}"] = line.split(" = ", 1)[1]
         return values
 
@@ -52,7 +53,7 @@ class Init(Case):
             self.assertEqual([line for line in text.splitlines() if " = " in line and " # " not in line], [])
             return {f"{section}.{key}" for section, table in tomllib.loads(text).items() for key in table}
         usual = {"node.name", "node.role", "p2p.listen", "p2p.external_address", "p2p.peers", "rpc.http", "ops.listen",
-                 "storage.prune", "prover.mode", "l1.endpoints", "rpc.tx_fee_cap_gwei"}
+                 "storage.prune", "prover.mode", "l1.endpoints"}
         self.assertExit(0, "init", "--home", "plain")
         self.assertEqual(listed("plain"), usual)
         self.assertExit(0, *NEW, "--l1-chain-id", "5", "--deployer", ALICE)
@@ -63,6 +64,51 @@ class Init(Case):
         self.assertEqual([self.options("plain")[name]
                           for name in ("mempool.max_txs", "rpc.max_conns", "storage.prune")],
                          ["7", "8", "90000"])
+
+    def chosen(self, home):
+        lines = self.assertExit(0, "config", "show", "--origin", "--home", home).stdout.splitlines()
+        return {line.split(" = ")[0] for line in lines if "tandem.toml" in line}
+
+    def old_home(self, name):
+        """As release 0.4 made it, with one choice of its operator."""
+        self.assertExit(0, "init", "--home", name)
+        path = self.folder / name / "tandem.toml"
+        text = self.assertExit(0, "config", "defaults").stdout
+        for line, then in ((r"# Each value in this file.*", ""), ("device_memory = .*", ""), ("in_flight = .*", "in_flight = 4"),
+                           ("tx_fee_cap_gwei = .*", "tx_fee_cap_gwei = 0"), ("max_peers = .*", "max_peers = 77")):
+            text = re.sub(f"(?m)^{line}", then, text)
+        path.write_text(text)
+        return path
+
+    def test_an_old_list_of_defaults_is_migrated_once(self):
+        path = self.old_home("old")
+        path.chmod(0o640)
+        before = path.read_text()
+        self.assertExit(0, "init", "--home", "old", "--rpc.gas_cap=50000000", says="tandem.toml.before-0.6")
+        copy = path.with_name("tandem.toml.before-0.6")
+        self.assertEqual((copy.read_text(), copy.stat().st_mode & 0o777), (before, 0o640))
+        self.assertEqual((self.chosen("old"), path.stat().st_mode & 0o777), ({"max_peers", "gas_cap"}, 0o640))
+        options = self.options("old")
+        self.assertEqual([options[name] for name in ("rpc.tx_fee_cap_gwei", "prover.in_flight", "p2p.max_peers")],
+                         ["1000000000", "0", "77"])
+        path.write_text(re.sub(r"(?m)^# (\w+ = )", r"\1", path.read_text().replace("# gas_cap = ", "# ")))
+        self.assertExit(0, "init", "--home", "old", "--node.name=again")
+        self.assertEqual((self.options("old")["prover.in_flight"], copy.read_text()), ("4", before))
+
+    def test_a_file_that_is_read_only_or_a_link_is_migrated_in_memory(self):
+        self.old_home("fixed").chmod(0o444)
+        link = self.old_home("linked")
+        link.symlink_to(link.rename(self.folder / "shared.toml"))
+        for home in ("fixed", "linked"):
+            before = (self.folder / home / "tandem.toml").read_text()
+            self.assertExit(0, "init", "--home", home)
+            self.assertEqual((self.chosen(home), (self.folder / home / "tandem.toml").read_text()),
+                             ({"max_peers"}, before))
+
+    def test_saved_defaults_of_this_release_hold(self):
+        self.assertExit(0, "init", "--home", "saved")
+        (self.folder / "saved/tandem.toml").write_text(self.assertExit(0, "config", "defaults").stdout)
+        self.assertIn("gas_cap", self.chosen("saved"))
 
     def test_defaults_have_every_option_that_has_an_effect(self):
         defaults = tomllib.loads(self.assertExit(0, "config", "defaults").stdout)

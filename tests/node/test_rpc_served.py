@@ -126,15 +126,23 @@ class Served(unittest.TestCase):
         taken = self.rpc.many("eth_sendRawTransaction", [[offer(0, most)], [offer(1, price, price)]])
         self.assertEqual(self.known(taken), [True, True])
 
-    def test_an_existing_home_gets_no_fee_cap(self):
-        config = self.home / "tandem.toml"
-        for make_old in lambda: config.write_text(""), config.unlink:
-            make_old()
-            self.run_ok("init", "--node.name=old")
-            self.assertNotRegex(config.read_text(), "tx_fee_cap_gwei = [^0]")
-        self.start()
+    def test_a_home_without_the_option_caps_fees(self):
+        (self.home / "tandem.toml").write_text("")
+        node = self.start()
         dear = Key(KEY).signed(unsigned(0, ADDRESS, 0, tip=10**15, cap=10**15))
+        self.assertIn("exceeds the configured cap (1.00 ether)", self.rpc.refusal("eth_sendRawTransaction", dear))
+        node.stop()
+        (self.home / "tandem.toml").write_text("[rpc]\ntx_fee_cap_gwei = 0\n")
+        self.start()
         self.assertEqual(self.known([self.rpc("eth_sendRawTransaction", dear)]), [True])
+
+    def test_a_cap_on_gas_holds_even_if_it_is_the_default(self):
+        self.home = self.folder / "large"
+        (self.folder / "g.json").write_text(json.dumps(FUNDED | {"gasLimit": 200_000_000}))
+        self.run_ok("init", "--genesis", self.folder / "g.json", "--rpc.gas_cap=50000000")
+        self.start()
+        gas_left = self.rpc("eth_call", {"to": ADDRESS}, "latest", {ADDRESS: {"code": "0x5a5f5260205ff3"}})
+        self.assertEqual(int(gas_left, 16), 50_000_000 - 21_002)
 
     def test_by_default_a_call_gets_at_least_what_release_0_2_gave(self):
         for block, cap in ((30_000_000, 50_000_000), (80_000_000, 80_000_000), (10**9, 2**28)):

@@ -124,10 +124,10 @@ Test(deadlines, late_commits_are_taken_over_within_six_hours_until_l1_has_caught
     cr_expect_not(settle_is_my_turn(&s, turn, &batch));
 }
 
-Test(deadlines, the_default_limit_lowers_no_bound_of_a_capacity)
+Test(deadlines, only_a_limit_that_is_set_lowers_the_bound_of_a_capacity)
 {
-    const uint64_t limit = (uint64_t)node_config_number(&options, NODE_OPT_PROVER_MAX_LAG_UNITS);
-    cr_expect_eq(node_capacity_bound(0, limit), limit);
-    cr_expect_eq(node_capacity_bound(limit, limit), 6u * HOUR_S * limit);
-    cr_expect_eq(node_capacity_bound(limit, limit + 1u), limit + 1u);
+    const uint64_t unset = node_capacity_limit(&options), usual = NODE_LAG_UNITS_DEFAULT;
+    cr_expect_eq(node_capacity_bound(0, unset), usual);
+    cr_expect_eq(node_capacity_bound(usual, unset), 6u * HOUR_S * usual);
+    cr_expect_eq(node_capacity_bound(usual, usual), usual);
 }
