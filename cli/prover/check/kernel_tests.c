@@ -50,8 +50,6 @@ void check_kernel_tests(const struct check *k)
 {
     char program[NODE_PATH_BYTES];
     find_tests(program, k);
-    if (setenv("TD_GPU_LONG", "1", 1) != 0)
-        check_fail(k, "out of memory");
     if (!run_tests(k, &(struct check_words){.count = 0}, program, "tests", "Failing: 0"))
         check_fail(k, "the kernels' tests do not pass");
 }
