@@ -248,7 +248,8 @@ static bool covers(uint32_t meter, uint32_t spent)
 
 static void begin_link(struct run *r, uint32_t kind, uint32_t clks)
 {
-    memset(&r->link, 0, rv32_link_bytes(kind));
+    if (r->m->meter == NULL)
+        memset(&r->link, 0, rv32_link_bytes(kind));
     r->link.kind = kind;
     r->link.ts = r->at.call + 4 * clks;
 }

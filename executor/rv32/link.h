@@ -2,6 +2,7 @@
  * 4 clk + sub, modulo 2^32.  [prover] */
 #pragma once
 
+#include "base/core/memory.h"
 #include "executor/rv32/evm_run.h"
 #include "executor/rv32/machine.h"
 
@@ -69,10 +70,28 @@ static inline uint32_t rv32_link_bytes(uint32_t kind)
                       RV32_ACCESS_COUNTS[kind] * sizeof(struct rv32_access));
 }
 
-/* Note the words that hold `bytes` mapped bytes, one in each entry of `out`, and meter them.
- * Returns where the host keeps the bytes; the caller may change them if `written`. */
-uint8_t *rv32_link_access(struct rv32_machine *m, struct rv32_access *out, uint32_t address,
-                          uint32_t bytes, uint8_t sub, bool written);
+/* Note the words that hold `bytes` mapped bytes, one in each entry of `out`; or in a metered run,
+ * which nobody watches, meter them.  Returns where the host keeps the bytes; the caller may change
+ * them if `written`.  Inline, since most callers know how many there are. */
+static inline uint8_t *rv32_link_access(struct rv32_machine *m, struct rv32_access *out,
+                                        uint32_t address, uint32_t bytes, uint8_t sub, bool written)
+{
+    const uint32_t skew = address % 4, first = address - skew, words = (skew + bytes + 3) / 4;
+    uint8_t *at = first - RV32_RAM_BASE < m->ram_bytes ? m->ram + (first - RV32_RAM_BASE)
+                                                       : rv32_memory_at(m, first, 4, false);
+
+    if (m->meter != NULL) {
+        rv32_meter_words(m, first, words, written);
+        return at + skew;
+    }
+    for (uint32_t i = 0; i < words; i++) {
+        uint32_t word;
+        memcpy(&word, at + 4 * (size_t)i, sizeof word);
+        out[i] =
+            (struct rv32_access){i == 0 ? address : first + 4 * i, word, word, 0, sub, written};
+    }
+    return at + skew;
+}
 
 /* Count a link, after its stores, and report it to w, which may be NULL. */
 void rv32_link_report(struct rv32_machine *m, const struct rv32_watch *w, struct rv32_link *link);

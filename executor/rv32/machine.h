@@ -91,6 +91,9 @@ struct rv32_machine {
     uint32_t fault;                     /* the address, target, word or call number at fault */
     uint32_t output[RV32_OUTPUT_WORDS]; /* after RV32_STOP_HALT */
     uint32_t slope[8];                  /* of the latest call on points, which the prover needs */
+    /* NULL; or from a watcher that has hashed for the call at hand already, the state that it ends
+     * in.  The call takes it from there, and clears this. */
+    const uint32_t *permuted;
 
     /* Borrowed memory; sizes are multiples of 4. */
     struct rv32_insn *code; /* text_words + 1, in the form the loop runs */
@@ -192,8 +195,9 @@ struct rv32_watch {
      * not wanted.  A halt has done = true too. */
     void (*call)(void *self, const struct rv32_machine *m, uint32_t number, uint32_t rows,
                  bool done);
-    /* Between the two, for each link; `rows` is 1 before a call that has any.  NULL: not wanted. */
-    void (*link)(void *self, const struct rv32_link *link);
+    /* Between the two, for each link; `rows` is 1 before a call that has any.  The watcher may fill
+     * in its times.  NULL: not wanted. */
+    void (*link)(void *self, struct rv32_link *link);
     /* After a call on points has written its result, with m->slope.  NULL: not wanted. */
     void (*points)(void *self, const struct rv32_machine *m);
     /* Executions per text word, [text_words]; NULL: not wanted. */

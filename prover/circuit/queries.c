@@ -84,8 +84,7 @@ static void set_classes(struct checker *v)
 static void climb(struct query *q, uint32_t side)
 {
     struct td_kb sibling[TD_P2_DIGEST];
-    for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
-        sibling[i] = checker_read(q->v);
+    checker_read_many(q->v, sibling, TD_P2_DIGEST);
     circuit_climb(q->v->c, side, sibling);
 }
 

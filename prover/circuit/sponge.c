@@ -4,8 +4,7 @@
 uint32_t checker_read_wire(struct checker *v, uint32_t count)
 {
     struct prv_ext value = {{{0}}};
-    for (uint32_t i = 0; i < count; i++)
-        value.c[i] = checker_read(v);
+    checker_read_many(v, value.c, count);
     return circuit_wire(v->c, value);
 }
 

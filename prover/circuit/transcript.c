@@ -10,6 +10,13 @@ struct td_kb checker_read(struct checker *v)
     return (struct td_kb){0};
 }
 
+void checker_read_many(struct checker *v, struct td_kb *out, uint32_t count)
+{
+    for (; count > 0 && v->zeros > 0; count--)
+        *out++ = checker_read(v);
+    prv_wire_kbs(&v->wire, out, count);
+}
+
 /* Not in F_p: what is above the first element has an inverse. */
 static uint32_t draw_ext(struct checker *v)
 {

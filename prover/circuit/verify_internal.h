@@ -81,6 +81,7 @@ void checker_table(struct checker *v, uint32_t chip_index, const struct checker_
 
 /* The next element of the proof. */
 struct td_kb checker_read(struct checker *v);
+void checker_read_many(struct checker *v, struct td_kb *out, uint32_t count);
 /* Header to queries: fills all of *v up to `indices`, but `powers`. */
 void checker_transcript(struct checker *v);
 /* Trees and folds at every queried position. */

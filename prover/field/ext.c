@@ -6,33 +6,35 @@ static struct prv_ext times_x(struct prv_ext a)
     return (struct prv_ext){{a.c[4], a.c[0], td_kb_sub(a.c[1], a.c[4]), a.c[2], a.c[3]}};
 }
 
-/* The same modulo p, below 2^58. */
+/* The same modulo p, at most 2^57. */
 static uint64_t fold(uint64_t x)
 {
     return (x & UINT32_MAX) + (x >> 32) * ((UINT64_C(1) << 32) % TD_KB_P);
 }
 
-/* The two Montgomery factors cancel. */
 static struct td_kb reduce(uint64_t x)
 {
-    return (struct td_kb){.v = td_kb_mont_mul(td_kb_mont_reduce(fold(x)), TD_KB_MONT_R2)};
+    return (struct td_kb){.v = (uint32_t)(x % TD_KB_P)};
 }
 
-/* Four products are below 2^64; those folded, and a fifth, below p 2^32. */
+/* Four products and something folded are below 2^64. The coefficients of X^5 to X^8 return by the
+ * rules of ext.h. */
 struct prv_ext prv_ext_mul(struct prv_ext a, struct prv_ext b)
 {
-    uint64_t sums[PRV_EXT_DEGREE] = {0};
+    uint64_t t[2 * PRV_EXT_DEGREE - 1] = {0};
 #pragma GCC unroll 5
-    for (unsigned j = 0; j < PRV_EXT_DEGREE; j++, b = times_x(b)) {
-        uint64_t factor = td_kb_to_mont(a.c[j]);
+    for (unsigned j = 0; j < PRV_EXT_DEGREE; j++) {
+        if (j == 4)
+            t[4] = fold(t[4]);
 #pragma GCC unroll 5
         for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
-            sums[i] = (j == 4 ? fold(sums[i]) : sums[i]) + factor * b.c[i].v;
+            t[i + j] += (uint64_t)a.c[j].v * b.c[i].v;
     }
-#pragma GCC unroll 5
-    for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
-        a.c[i].v = td_kb_mont_reduce(sums[i]);
-    return a;
+    const uint64_t above = (uint64_t)TD_KB_P << 27; /* all that is folded */
+    const uint64_t t5 = fold(t[5]), t6 = fold(t[6]), t7 = fold(t[7]), t8 = fold(t[8]);
+    return (struct prv_ext){{reduce(t[0] + t5 + above - t8), reduce(t[1] + t6),
+                             reduce(t[2] + t7 + t8 + above - t5),
+                             reduce(fold(t[3]) + t8 + above - t6), reduce(t[4] + above - t7)}};
 }
 
 struct prv_ext prv_ext_scale(struct prv_ext a, struct td_kb s)
@@ -124,12 +126,9 @@ void prv_ext_value(struct prv_ext *out, const struct td_kb *a, const struct prv_
 {
     uint64_t acc[PRV_EXT_DEGREE] = {0};
     for (uint32_t k = 0; k < count; k++) {
-        for (unsigned i = 0; i < PRV_EXT_DEGREE; i++) {
-            acc[i] += (uint64_t)powers[k].c[i].v * a[k].v;
-            /* Keeps acc below 2^63: a multiple of p goes away. */
-            uint64_t less = acc[i] - ((uint64_t)TD_KB_P << 31);
-            acc[i] = less >> 63 ? acc[i] : less;
-        }
+#pragma GCC unroll 5
+        for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
+            acc[i] = (k % 4 == 0 ? fold(acc[i]) : acc[i]) + (uint64_t)powers[k].c[i].v * a[k].v;
     }
     for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
         out->c[i] = reduce(acc[i]);

@@ -2,6 +2,9 @@
  * MEM has only multiples of 4, so any other flags leave the access unanswered. */
 #include "prover/machine/links.h"
 
+#define CACHE_LINE_BYTES 64u
+#define PREFETCH_BYTES 2048u
+
 const struct link_chip *const PRV_LINK_CHIPS[RV32_LINK_KINDS] = {
     [RV32_LINK_CALL] = &PRV_EVM_CALL,   [RV32_LINK_ITEM] = &PRV_EVM_ITEM,
     [RV32_LINK_POP] = &PRV_EVM_POP,     [RV32_LINK_PUSH] = &PRV_EVM_PUSH,
@@ -17,9 +20,11 @@ void prv_links_fill(const void *records, uint32_t *tile, size_t stride, uint32_t
 {
     const struct prv_records *r = records;
     for (size_t i = 0; i < count; i++) {
-        struct rv32_link link;
-        memcpy(&link, (const uint8_t *)r->at + (first + i) * r->each_bytes, r->each_bytes);
-        PRV_LINK_CHIPS[link.kind]->fill(tile + i, stride, &link);
+        const uint8_t *at = (const uint8_t *)r->at + (first + i) * r->each_bytes;
+        const struct rv32_link *link = (const void *)at; /* but for the accesses that it lacks */
+        for (size_t byte = 0; byte < r->each_bytes; byte += CACHE_LINE_BYTES)
+            __builtin_prefetch(at + PREFETCH_BYTES + byte);
+        PRV_LINK_CHIPS[link->kind]->fill(tile + i, stride, link);
     }
 }
 

@@ -78,6 +78,7 @@ struct prv_p2_trace {
     struct prv_p2_row *rows;
     struct prv_p2_call_row *calls;
     uint32_t row_count, call_count, cap;
+    uint32_t state[TD_P2_WIDTH]; /* that the latest call ends in */
 };
 
 /* Fill up to PRV_TILE_ROWS rows; cells are zero before. */

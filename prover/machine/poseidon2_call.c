@@ -183,7 +183,7 @@ static bool record(void *trace, const struct rv32_machine *m, uint32_t ts, uint3
     struct prv_p2_trace *t = trace;
     const uint32_t *a = &m->x[10];
     bool path = m->x[17] == TD_CHIP_P2_PATH;
-    uint32_t was[TD_P2_WIDTH], now[TD_P2_WIDTH];
+    uint32_t was[TD_P2_WIDTH], *now = t->state;
     uint64_t words = path ? (uint64_t)rows * TD_P2_DIGEST : a[2];
     const uint8_t *data = rv32_memory_at(m, a[1], 4 * words, false);
     struct prv_p2_call_row call = {
@@ -194,7 +194,7 @@ static bool record(void *trace, const struct rv32_machine *m, uint32_t ts, uint3
     if (data == NULL || a[1] % 4 != 0 ||
         !prv_operand(was, m, a[0], path ? TD_P2_DIGEST : TD_P2_WIDTH))
         return true;
-    memcpy(now, was, sizeof now);
+    memcpy(now, was, sizeof was);
     if (record_rows(t, &call, path, (const uint32_t *)(const void *)data, now, touch)) {
         t->row_count += rows;
         record_state(t, &call, path, was, now, touch);

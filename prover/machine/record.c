@@ -6,8 +6,8 @@
 #include <stdio.h>
 
 #include "base/host/mem.h"
-#include "executor/rv32/link.h"
 #include "executor/rv32/loop_parts.h"
+#include "prover/machine/poseidon2.h"
 #include "prover/machine/rows.h"
 #include "prover/machine/secp.h"
 
@@ -250,6 +250,8 @@ static void record_call(struct prv_recorder *r, const struct prv_ecall *e)
     if (e->number != TD_CHIP_HALT) {
         bool kept = prv_answers_record(&r->answers, &r->m, e->ts, e->rows, &touched);
         TD_ASSERT(kept); /* its rows were counted before */
+        if (!r->is_plain && (e->number == TD_CHIP_P2_ABSORB || e->number == TD_CHIP_P2_PATH))
+            r->m.permuted = ((struct prv_p2_trace *)r->answers.traces[PRV_TABLE_P2_CALL])->state;
     } else if (prv_operand(output, &r->m, e->arguments[0], RV32_OUTPUT_WORDS)) {
         prv_touch_words(&touched, r->output_before, e->arguments[0], RV32_OUTPUT_WORDS, e->ts + 4);
     }
@@ -294,27 +296,36 @@ static void on_call(void *self, const struct rv32_machine *m, uint32_t number, u
         record_call(r, e);
 }
 
-static void on_link(void *self, const struct rv32_link *reported)
+static void put_staged_links(struct prv_recorder *r, uint32_t kind, uint32_t count)
+{
+    const size_t bytes = rv32_link_bytes(kind);
+    td_mem_stream(r->links[kind] + (r->rows[PRV_TABLE_LINKS + kind] - count) * bytes,
+                  r->staged_links[kind], count * bytes);
+}
+
+static void on_link(void *self, struct rv32_link *link)
 {
     struct prv_recorder *r = self;
-    const uint32_t kind = reported->kind;
-    const size_t row = r->rows[PRV_TABLE_LINKS + kind], bytes = rv32_link_bytes(kind);
-    struct rv32_link link;
+    const uint32_t kind = link->kind, place = r->rows[PRV_TABLE_LINKS + kind] % PRV_STAGED_STEPS;
+    const size_t bytes = rv32_link_bytes(kind);
 
-    if (r->error != TD_OK || !prv_record_rows(r, PRV_TABLE_LINKS + kind, 1))
+    if (r->error != TD_OK || !add_rows(r, PRV_TABLE_LINKS + kind, 1))
         return;
-    memcpy(&link, reported, bytes);
-    for (struct rv32_access *a = link.accesses; a < link.accesses + RV32_ACCESS_COUNTS[kind]; a++) {
+    for (struct rv32_access *a = link->accesses; a < link->accesses + RV32_ACCESS_COUNTS[kind];
+         a++) {
         if (a->address != 0)
-            a->then = touch(r, a->address, link.ts + a->sub);
+            a->then = touch(r, a->address, link->ts + a->sub);
     }
     if (kind == RV32_LINK_CALL) {
         for (uint32_t i = 0; i < RV32_EVM_REGISTERS; i++)
-            link.call.then[i] =
-                touch_register(r, RV32_EVM_FIRST_REGISTER + i, link.ts, link.call.before[i]);
-        link.call.then[RV32_EVM_REGISTERS] = touch_register(r, A0, link.ts, link.call.arguments[0]);
+            link->call.then[i] =
+                touch_register(r, RV32_EVM_FIRST_REGISTER + i, link->ts, link->call.before[i]);
+        link->call.then[RV32_EVM_REGISTERS] =
+            touch_register(r, A0, link->ts, link->call.arguments[0]);
     }
-    memcpy(r->links[kind] + row * bytes, &link, bytes);
+    memcpy(r->staged_links[kind] + place * bytes, link, bytes);
+    if (place == PRV_STAGED_STEPS - 1)
+        put_staged_links(r, kind, PRV_STAGED_STEPS);
 }
 
 /* ---- what a segment must be before anything is sized by it */
@@ -518,6 +529,8 @@ static enum td_error run(struct prv_recorder *r, const struct prv_segment *s)
         if (prv_table_has_steps(t))
             put_staged(r, t, r->rows[t] % PRV_STAGED_STEPS);
     }
+    for (uint32_t kind = 0; kind < RV32_LINK_KINDS; kind++)
+        put_staged_links(r, kind, r->rows[PRV_TABLE_LINKS + kind] % PRV_STAGED_STEPS);
     td_mem_stream_end();
     if (stop != RV32_STOP_HALT && stop != RV32_STOP_LIMIT)
         return prv_record_fail(r, TD_E_MALFORMED,

@@ -1,6 +1,7 @@
 /* Running a segment and keeping its execution log, for trace.c.  [prover] */
 #pragma once
 
+#include "executor/rv32/link.h"
 #include "prover/machine/answers.h"
 #include "prover/machine/enter.h"
 #include "prover/machine/fetch.h"
@@ -43,6 +44,7 @@ struct prv_recorder {
     struct prv_line_row *lines; /* as the segment has them */
     /* The latest steps of the guest's tables and the user mode's, on their way to the log. */
     alignas(64) struct prv_step staged[2][PRV_TABLE_KINDS - PRV_TABLE_ALU][PRV_STAGED_STEPS];
+    uint8_t staged_links[RV32_LINK_KINDS][PRV_STAGED_STEPS * sizeof(struct rv32_link)];
 };
 
 /* Check the segment but for its kept nodes, before anything is sized by it.  Errors as

@@ -161,7 +161,7 @@ static void on_call(void *self, const struct rv32_machine *m, uint32_t number, u
     }
 }
 
-static void on_link(void *self, const struct rv32_link *link)
+static void on_link(void *self, struct rv32_link *link)
 {
     struct counter *c = self;
     c->rows[PRV_TABLE_LINKS + link->kind]++;

@@ -21,6 +21,7 @@
 #define checker_fixed_root wrap_checker_fixed_root
 #define checker_queries wrap_checker_queries
 #define checker_read wrap_checker_read
+#define checker_read_many wrap_checker_read_many
 #define checker_read_root wrap_checker_read_root
 #define checker_read_wire wrap_checker_read_wire
 #define checker_say wrap_checker_say

@@ -133,7 +133,7 @@ static void interpret(struct comparison *c, struct evm_frame *before)
     exec_interpret_traced(&f);
 }
 
-static void on_link(void *seen, const struct rv32_link *link)
+static void on_link(void *seen, struct rv32_link *link)
 {
     if (link->kind >= RV32_LINK_POP)
         ((uint32_t *)seen)[link->step.opcode]++;

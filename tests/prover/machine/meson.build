@@ -14,7 +14,7 @@ endforeach
 
 executable('mutate', '../cells_main.c', rv32_differential_src, c_args: rv32_qemu_args,
   dependencies: prover_cells, build_by_default: false)
-foreach unit : ['cells', 'forged', 'machine', 'refresh', 'segments', 'units', 'user']
+foreach unit : ['cells', 'forged', 'machine', 'record', 'refresh', 'segments', 'units', 'user']
   test('prover_' + unit,
     executable('test_prover_' + unit, 'test_' + unit + '.c', dependencies: [prover_cells, criterion]),
     suite: ['unit', 'prover'] + (unit == 'cells' ? ['once'] : []), env: test_env, timeout: 300)
