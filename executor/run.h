@@ -82,6 +82,14 @@ static inline size_t exec_run_header_at(size_t start_words)
 TD_MUST_CHECK enum td_error exec_run(struct exec_statement *out, const uint32_t *words,
                                      size_t word_count, struct td_arena *memory);
 
+#ifndef TD_CHIPS
+/* The same with the caller's batch for the claims of keys (executor/crypto/secp_batch.h). */
+struct exec_secp_batch;
+TD_MUST_CHECK enum td_error exec_run_with(struct exec_statement *out, const uint32_t *words,
+                                          size_t word_count, struct td_arena *memory,
+                                          struct exec_secp_batch *claims);
+#endif
+
 /* ---- native side: making the input */
 
 /* Words are appended to a caller's buffer; `need` counts on when it is full. */

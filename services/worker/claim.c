@@ -6,11 +6,14 @@
 
 #include "base/core/assert.h"
 #include "base/host/mem.h"
+#include "base/host/secp.h"
+#include "executor/crypto/secp_batch.h"
 #include "executor/run.h"
 
 /* The job store takes 512 MiB: fewer than 128 segments, of at most RV32_CLK_END clocks each. */
 #define CLAIM_CLK_END (128 * RV32_CLK_END)
 #define EXEC_MEMORY ((size_t)2 << 30) /* address space for executing once natively */
+#define SIGNATURES_MAX 64u            /* recovered at once, in vector lanes */
 
 static enum td_error run(uint32_t output[RV32_OUTPUT_WORDS], const struct rv32_program *program,
                          struct td_bytes input, struct td_arena *scratch,
@@ -72,15 +75,50 @@ enum td_error node_claim_start(struct exec_statement *out, struct td_bytes witne
     return TD_OK;
 }
 
+struct signatures {
+    struct exec_secp_batch batch;
+    struct td_secp *secp;
+    size_t count;
+    struct td_secp_signed items[SIGNATURES_MAX];
+    uint8_t keys[SIGNATURES_MAX][64]; /* as claimed */
+};
+
+static void check_keys(struct signatures *s)
+{
+    struct td_secp_signer signers[SIGNATURES_MAX];
+    (void)td_secp_recover_many(s->secp, NULL, signers, s->items, s->count);
+    for (size_t i = 0; i < s->count; i++)
+        s->batch.failed |= !signers[i].found || memcmp(signers[i].xy, s->keys[i], 64) != 0;
+    s->count = 0;
+}
+
+static void add_signature(void *self, const struct td_hash *digest, const uint8_t r[32],
+                          const uint8_t s[32], uint32_t parity, const uint8_t key[64])
+{
+    struct signatures *all = self;
+    struct td_secp_signed *item = &all->items[all->count];
+    *item = (struct td_secp_signed){.digest = *digest, .parity = parity};
+    memcpy(item->r, r, sizeof item->r);
+    memcpy(item->s, s, sizeof item->s);
+    memcpy(all->keys[all->count], key, 64);
+    if (++all->count == SIGNATURES_MAX)
+        check_keys(all);
+}
+
 enum td_error node_claim_run(struct exec_statement *out, struct td_bytes witness)
 {
     const uint32_t *words = (const void *)witness.ptr;
     struct td_arena memory;
     if (!holds_its_length(witness))
         return TD_E_MALFORMED;
-    if (td_mem_arena_new(&memory, EXEC_MEMORY) != TD_OK)
-        return TD_E_NOMEM;
-    enum td_error err = exec_run(out, words + 1, words[0] / 4, &memory);
-    td_mem_arena_free(&memory);
-    return err == TD_OK ? TD_OK : TD_E_MALFORMED;
+    struct signatures s = {.batch = {.pass = add_signature, .self = &s}, .secp = td_secp_new()};
+    enum td_error err = s.secp != NULL ? td_mem_arena_new(&memory, EXEC_MEMORY) : TD_E_NOMEM;
+    if (err == TD_OK) {
+        err = exec_run_with(out, words + 1, words[0] / 4, &memory, &s.batch);
+        check_keys(&s);
+        err = err == TD_OK && !s.batch.failed ? TD_OK : TD_E_MALFORMED;
+        td_mem_arena_free(&memory);
+    }
+    td_secp_free(s.secp);
+    return err;
 }

@@ -125,6 +125,7 @@ enum td_error prover_adding_add_blocks(struct prover_adding *a, const char *arch
 struct files {
     const char *const *paths;
     size_t count, index;
+    const struct td_hash *end; /* the state after the last, once they have been executed */
     /* Files are read ahead, so the complaint about one waits until it is the first error. */
     char complaint[NODE_PATH_BYTES + NODE_PROVER_TEXT_BYTES];
 };
@@ -137,6 +138,7 @@ static enum td_error read_file(void *self, struct node_run *out, char text[NODE_
         return TD_OK;
     FILE *err = fmemopen(f->complaint, sizeof f->complaint - 1u, "w");
     out->first = out->last = f->index++;
+    out->after = f->index == f->count ? f->end : NULL;
     out->witness.ptr = node_guest_input_read(err != NULL ? err : stderr, "prover batch",
                                              f->paths[out->first], &out->witness.len);
     if (err != NULL)
@@ -175,8 +177,9 @@ static enum td_error check_order(void *self, struct td_bytes statement,
 }
 
 /* All witnesses are executed before any job is added, so that a mistake leaves none behind. */
-static int check_runs(struct node_worker *c, const struct prover_programs *programs,
-                      const char *const *paths, size_t count)
+static int check_runs(struct td_hash *end, struct node_worker *c,
+                      const struct prover_programs *programs, const char *const *paths,
+                      size_t count)
 {
     struct files files = {.paths = paths, .count = count};
     struct exec_statement before = {0};
@@ -186,6 +189,7 @@ static int check_runs(struct node_worker *c, const struct prover_programs *progr
         &failure, &(struct node_sink){.write = check_order, .self = &before},
         (struct node_run_source){read_file, &files},
         (struct node_run_work){execute_run, &programs->aggregator}, prover_plan_threads(c), text);
+    *end = before.after;
     if (err == TD_OK)
         return NODE_EXIT_OK;
     if (failure.unread)
@@ -196,10 +200,11 @@ static int check_runs(struct node_worker *c, const struct prover_programs *progr
     return prover_fail(c, NODE_EXIT_CHECK_FAILED, "%s: %s", paths[failure.first], text);
 }
 
-static int add_runs(struct prover_adding *a, const char *const *paths, size_t count)
+static int add_runs(struct prover_adding *a, const char *const *paths, size_t count,
+                    const struct td_hash *end)
 {
     struct node_worker *c = a->c;
-    struct files files = {.paths = paths, .count = count};
+    struct files files = {.paths = paths, .count = count, .end = end};
     struct node_run_failure failure;
     char text[NODE_PROVER_TEXT_BYTES];
     uint64_t final = 0;
@@ -229,14 +234,15 @@ int prover_batch(struct node_worker *c, const char *const *paths, size_t count)
     struct prover_programs *programs;
     struct store_jobs *jobs = NULL;
     struct prover_adding adding;
+    struct td_hash end;
     int code = prover_programs_open(c, &programs);
     if (code == NODE_EXIT_OK)
         code = prover_store_open(c, true, &jobs);
     if (code == NODE_EXIT_OK)
-        code = check_runs(c, programs, paths, count);
+        code = check_runs(&end, c, programs, paths, count);
     if (code == NODE_EXIT_OK) {
         prover_adding_init(&adding, c, programs, jobs);
-        code = add_runs(&adding, paths, count);
+        code = add_runs(&adding, paths, count, &end);
     }
     store_jobs_close(jobs);
     prover_programs_close(programs);

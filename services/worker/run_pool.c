@@ -135,11 +135,11 @@ static bool work_on_next(struct thread *t)
 {
     struct pool *p = t->pool;
     struct exec_statement next;
-    const struct td_hash *after = NULL;
 
     pthread_mutex_lock(&p->reading);
     const bool taken = take_slot(t);
     struct item item = p->ahead;
+    const struct td_hash *after = item.run.after;
     const bool has_run = taken && item.run.witness.ptr != NULL;
     if (has_run) {
         read_ahead(p);

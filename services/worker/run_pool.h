@@ -17,8 +17,9 @@
 #define NODE_RUN_HELD_BYTES ((size_t)64 << 20)
 
 struct node_run {
-    struct td_bytes witness; /* the guest's input region, its length first; from malloc */
-    uint64_t first, last;    /* the source's name for it, such as the heights of its blocks */
+    struct td_bytes witness;     /* the guest's input region, its length first; from malloc */
+    uint64_t first, last;        /* the source's name for it, such as the heights of its blocks */
+    const struct td_hash *after; /* NULL; or the state after it, if the source knows that */
 };
 
 struct node_run_source {
@@ -31,7 +32,7 @@ struct node_run_source {
 
 struct node_run_work {
     /* Writes the results of one run to `out`, and returns any error of that.  `after` is the state
-     * in which the next run claims to begin, or NULL if there is no readable one.  Other errors
+     * in which the next run claims to begin, or without a readable one the source's.  Other errors
      * come with `text`.  Several threads call it at once. */
     enum td_error (*run)(const void *self, struct td_bytes witness, const struct td_hash *after,
                          const struct node_sink *out, char text[NODE_PROVER_TEXT_BYTES]);

@@ -21,7 +21,8 @@ test('services-daemons',
 if guest_images.has_key('tandem-guest')
   test('services-graph',
     executable('test_services_graph', 'test_graph.c', dependencies: [services_worker, cli_devtools, criterion],
-      c_args: '-DTD_GUEST="' + guest_released['4'].full_path() + '"', link_args: '-Wl,--wrap=node_claim_run'),
+      c_args: '-DTD_GUEST="' + guest_released['4'].full_path() + '"',
+      link_args: '-Wl,--wrap=node_claim_run,--wrap=td_secp_recover_many'),
     suite: ['unit', 'services'], timeout: 300, env: test_env, depends: chain_images)
 endif
 

@@ -1,6 +1,6 @@
 /* Planning real runs on several threads.  The reference is node_graph_add_run, which executes each
  * run natively and plans it on the calling thread.  The linker routes native executions through a
- * counter. */
+ * counter, and lets a recovery go wrong. */
 #include <criterion/criterion.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -9,6 +9,7 @@
 #include "base/core/keccak.h"
 #include "base/host/file.h"
 #include "base/host/mem.h"
+#include "base/host/secp.h"
 #include "chain/batch/runs.h"
 #include "cli/devtools/sample.h"
 #include "executor/run.h"
@@ -24,6 +25,7 @@ static struct node_aggregator aggregator;
 static struct td_arena arena;
 static uint8_t *elf;
 static atomic_uint executions;
+static size_t spoilt_in; /* so many recoveries on, one gives another key; 0: none does */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 __typeof__(node_claim_run) __real_node_claim_run, __wrap_node_claim_run;
@@ -32,6 +34,18 @@ enum td_error __wrap_node_claim_run(struct exec_statement *out, struct td_bytes 
 {
     executions++;
     return __real_node_claim_run(out, witness);
+}
+
+typeof(td_secp_recover_many) __real_td_secp_recover_many, __wrap_td_secp_recover_many;
+
+size_t __wrap_td_secp_recover_many(const struct td_secp *ctx, struct td_pool *pool,
+                                   struct td_secp_signer *out, const struct td_secp_signed *items,
+                                   size_t count)
+{
+    const size_t found = __real_td_secp_recover_many(ctx, pool, out, items, count);
+    for (size_t i = 0; i < count && spoilt_in > 0; i++)
+        out[i].xy[63] ^= --spoilt_in == 0;
+    return found;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
@@ -136,6 +150,25 @@ Test(graph, any_number_of_threads_gives_the_same_jobs_and_executes_one_run)
 {
     expect_equal_jobs(RUNS, TRANSFERS);
     expect_equal_jobs(2, LONG_TRANSFERS);
+}
+
+Test(graph, a_native_execution_checks_every_claimed_key)
+{
+    const uint32_t transfers = 70; /* more than are recovered at once */
+    struct exec_statement plain, statement;
+    struct td_arena memory;
+    struct td_bytes run;
+    cr_assert_eq(node_sample_runs(&run, 1, transfers, EXEC_VERSION_MAX, &arena), TD_OK);
+    const uint32_t *words = (const void *)run.ptr;
+    cr_assert_eq(td_mem_arena_new(&memory, EXEC_BLOCK_ARENA_BYTES), TD_OK);
+    cr_assert_eq(exec_run(&plain, words + 1, words[0] / 4, &memory), TD_OK);
+    td_mem_arena_free(&memory);
+    cr_assert_eq(node_claim_run(&statement, run), TD_OK);
+    cr_expect_arr_eq(&statement, &plain, sizeof plain);
+    for (uint32_t spoilt = 1; spoilt <= transfers; spoilt++) {
+        spoilt_in = spoilt;
+        cr_expect_eq(node_claim_run(&statement, run), TD_E_MALFORMED, "key %u", spoilt);
+    }
 }
 
 /* Returns a copy in which the first block's witness is damaged. */
