@@ -28,7 +28,7 @@ if host_machine.cpu_family() == 'x86_64'
 endif
 # Arithmetic on limbs has the same need, and is worth optimizing with sanitizers too.
 executor_limbs = ['bn254_field.c', 'bn254_tower.c', 'bn254_curve.c', 'bn254_pairing.c', 'host_p256.c', 'modexp.c',
-  'secp_field.c', 'secp_jacobian.c', 'u256.c']
+  'secp_field.c', 'secp_hint.c', 'secp_jacobian.c', 'u256.c']
 executor_limbs_src = []
 executor_scalar_src = []
 executor_rest_src = []

@@ -133,6 +133,7 @@ struct exec_run_key {
     struct td_hash digest;
     uint8_t r[32], s[32];
     uint32_t parity;
+    uint32_t r_y[8]; /* of the nonce point, as a claim has it; zero: the hint's maker finds it */
 };
 
 /* Bytes of the witness's input section for a block; arena memory.  slopes: for a guest without

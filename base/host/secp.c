@@ -591,3 +591,22 @@ size_t td_secp_recover_many(const struct td_secp *ctx, struct td_pool *pool,
         found += out[i].found ? 1u : 0u;
     return found;
 }
+
+void td_secp_nonce_ys(const struct td_secp *ctx, uint32_t (*ys)[8],
+                      const struct td_secp_signed *items, size_t count)
+{
+    struct td_secp_recovery work[TD_SECP_NONCES_MAX];
+    TD_ASSERT(count <= TD_SECP_NONCES_MAX);
+    for (size_t i = 0; i < count; i++)
+        work[i] = (struct td_secp_recovery){.r = td_u256_from_be(items[i].r),
+                                            .odd = items[i].parity == 1};
+    for (size_t first = 0; ctx->lanes != NULL && first + 1 < count; first += ctx->lanes->width)
+        ctx->lanes->nonces(work + first,
+                           count - first < ctx->lanes->width ? count - first : ctx->lanes->width);
+    for (size_t i = 0; i < count; i++) {
+        const bool found =
+            work[i].confirmed && items[i].parity <= 1 && td_scalar_in_range(&work[i].r);
+        for (unsigned k = 0; k < 8; k++)
+            ys[i][k] = found ? (uint32_t)(work[i].key.y.w[k / 2] >> 32 * (k % 2)) : 0;
+    }
+}

@@ -186,3 +186,10 @@ size_t td_secp_verify_many(const struct td_secp *ctx, struct td_pool *pool, bool
 size_t td_secp_recover_many(const struct td_secp *ctx, struct td_pool *pool,
                             struct td_secp_signer *out, const struct td_secp_signed *items,
                             size_t count);
+
+#define TD_SECP_NONCES_MAX 8u
+
+/* Sets ys[i] to the y of item i's nonce point, in little-endian words, for up to TD_SECP_NONCES_MAX
+ * items. Only vector arithmetic does so: where it finds none, or cannot run, that y is zero. */
+void td_secp_nonce_ys(const struct td_secp *ctx, uint32_t (*ys)[8],
+                      const struct td_secp_signed *items, size_t count);

@@ -253,6 +253,21 @@ static void lift(struct affine *point, struct td_secp_recovery *const items[LANE
     fe_negate_where(&point->y, flip);
 }
 
+static void nonces(struct td_secp_recovery *list, size_t count)
+{
+    struct td_secp_recovery *items[LANES];
+    struct affine nonce;
+    struct fe off;
+    for (size_t k = 0; k < LANES; k++)
+        items[k] = &list[k < count ? k : 0];
+    lift(&nonce, items);
+    off_curve(&off, &nonce);
+    for (unsigned k = 0; k < count; k++) {
+        list[k].confirmed = fe_lane_is_zero(&off, k);
+        list[k].key = (struct td_secp_point){list[k].r, fe_lane(&nonce.y, k)};
+    }
+}
+
 static bool halves_fit(const struct td_scalar_halves *h)
 {
     const struct td_u256 *m = h->magnitude;
@@ -429,4 +444,4 @@ static bool tabulate(struct td_secp_point *table, const struct td_secp_point *ke
     return on_curve;
 }
 
-const struct td_secp_lanes NAME = {LANES, recover, confirm, confirm_all, tabulate};
+const struct td_secp_lanes NAME = {LANES, recover, nonces, confirm, confirm_all, tabulate};

@@ -48,6 +48,8 @@ struct td_secp_lanes {
     /* One recovery in each lane; count is 1 to `width`, and all counts cost the same. */
     void (*recover)(const struct td_secp_point *generator, struct td_secp_recovery *items,
                     size_t count);
+    /* Likewise, but it finds only R, and leaves that in `key`. */
+    void (*nonces)(struct td_secp_recovery *items, size_t count);
     /* One signature, whose table entries are summed across the lanes. */
     bool (*confirm)(const struct td_secp_point *generator, const struct td_secp_verification *v);
     /* `width` signatures, one in each lane, which is faster for each; fills as many `confirmed`. */

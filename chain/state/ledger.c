@@ -408,6 +408,24 @@ static enum td_error build_off(struct node_ledger *l, const struct exec_state *s
     return err;
 }
 
+/* A square root is most of what a claim costs, and vector lanes take several at once. */
+static void find_nonces(void *self, size_t group)
+{
+    const struct node_ledger *l = self;
+    struct exec_run_key *keys = l->keys + group * TD_SECP_NONCES_MAX;
+    const size_t left = l->key_count - group * TD_SECP_NONCES_MAX;
+    const size_t count = left < TD_SECP_NONCES_MAX ? left : TD_SECP_NONCES_MAX;
+    struct td_secp_signed items[TD_SECP_NONCES_MAX] = {};
+    uint32_t ys[TD_SECP_NONCES_MAX][8];
+    for (size_t i = 0; i < count; i++) {
+        items[i].parity = keys[i].parity;
+        memcpy(items[i].r, keys[i].r, sizeof items[i].r);
+    }
+    td_secp_nonce_ys(l->secp, ys, items, count);
+    for (size_t i = 0; i < count; i++)
+        memcpy(keys[i].r_y, ys[i], sizeof ys[i]);
+}
+
 static enum td_error close_block(void *self, const struct exec_state *state,
                                  struct exec_cursor *cursor, struct exec_published *out)
 {
@@ -415,6 +433,9 @@ static enum td_error close_block(void *self, const struct exec_state *state,
     struct td_bytes input = {0};
     enum td_error err = TD_OK;
     uint64_t begin = now(l);
+    if (l->hints && td_protocol_has_signature_batches(exec_cursor_version(cursor)))
+        exec_workers_run(workers_of(l), find_nonces, l,
+                         (l->key_count + TD_SECP_NONCES_MAX - 1u) / TD_SECP_NONCES_MAX);
     if (l->hints)
         err = exec_run_block_input(&input, &l->block, l->keys, l->key_count, l->slopes,
                                    workers_of(l), &l->work);

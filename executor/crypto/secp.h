@@ -73,3 +73,9 @@ bool exec_secp_verify_hinted(const struct td_hash *digest, const uint8_t r[32], 
 bool exec_secp_hint(struct exec_secp_hint *out, uint32_t slopes[8 * EXEC_SECP_SLOPES_MAX],
                     const struct td_hash *digest, const uint8_t r[32], const uint8_t s[32],
                     uint32_t parity, const uint8_t pubkey_xy[64]);
+
+/* The same hint without slopes, for the key that recovery has given.  It does not walk the curve,
+ * and so does not notice another key. */
+bool exec_secp_hint_recovered(struct exec_secp_hint *out, const struct td_hash *digest,
+                              const uint8_t r[32], const uint8_t s[32], uint32_t parity,
+                              const uint8_t pubkey_xy[64]);

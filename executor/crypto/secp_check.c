@@ -103,3 +103,10 @@ bool exec_secp_verify_hinted(const struct td_hash *digest, const uint8_t r[32], 
            exec_secp_claim_nonce(&claim, hint->r_y, parity) && splits_match(&claim, hint) &&
            sum_vanishes(&claim, hint, slopes);
 }
+
+#ifndef TD_CHIPS /* a second caller would change the guest's image */
+bool exec_secp_splits_match(const struct exec_secp_claim *claim, const struct exec_secp_hint *hint)
+{
+    return splits_match(claim, hint);
+}
+#endif

@@ -21,6 +21,9 @@ bool exec_secp_claim_get(struct exec_secp_claim *out, const struct td_hash *dige
 /* Takes y of the nonce point from a hint: canonical, of this parity, on the curve. */
 bool exec_secp_claim_nonce(struct exec_secp_claim *claim, const uint32_t r_y[8], uint32_t parity);
 
+/* Whether the splits are t times s, r and z.  For the true key the hint then holds. */
+bool exec_secp_splits_match(const struct exec_secp_claim *claim, const struct exec_secp_hint *hint);
+
 /* The digits of the equation's streams: 0 and 1 for -a, 2 and 3 for b, then the lower and the upper
  * halves of c's parts, for G and 2^64 G.  *digits must be zero. */
 void exec_secp_digits(struct exec_digits *digits, const struct exec_secp_hint *hint);

@@ -58,10 +58,11 @@ static void big_mul(struct big *out, const struct big *a, const struct big *b)
 /* Significant bits of a >= 0. */
 static uint32_t big_bits(const struct big *a)
 {
-    uint32_t bits = 320;
-    while (bits > 0 && (a->l[(bits - 1) / EXEC_LIMB_BITS] >> (bits - 1) % EXEC_LIMB_BITS & 1u) == 0)
-        bits -= a->l[(bits - 1) / EXEC_LIMB_BITS] == 0 ? EXEC_LIMB_BITS : 1u;
-    return bits;
+    for (uint32_t i = BIG_LIMBS; i-- > 0;) {
+        if (a->l[i] != 0)
+            return EXEC_LIMB_BITS * i + 64u - (uint32_t)__builtin_clzll(a->l[i]);
+    }
+    return 0;
 }
 
 /* a 2^bits */
@@ -318,20 +319,35 @@ static uint32_t slopes_make(uint32_t *slopes, const struct exec_secp_claim *clai
     return m.count;
 }
 
+static bool hint_make(struct exec_secp_hint *out, struct exec_secp_claim *claim,
+                      const struct td_hash *digest, const uint8_t r[32], const uint8_t s[32],
+                      uint32_t parity, const uint8_t pubkey_xy[64])
+{
+    *out = (struct exec_secp_hint){.slope_count = 0};
+    if (!exec_secp_claim_get(claim, digest, r, s, parity, pubkey_xy) ||
+        !exec_point_lift(&claim->nonce, &claim->r, parity))
+        return false;
+    splits_make(out, claim);
+    exec_fe_to_words(out->r_y, &claim->nonce.y);
+    return true;
+}
+
+bool exec_secp_hint_recovered(struct exec_secp_hint *out, const struct td_hash *digest,
+                              const uint8_t r[32], const uint8_t s[32], uint32_t parity,
+                              const uint8_t pubkey_xy[64])
+{
+    struct exec_secp_claim claim;
+    return hint_make(out, &claim, digest, r, s, parity, pubkey_xy) &&
+           exec_secp_splits_match(&claim, out);
+}
+
 bool exec_secp_hint(struct exec_secp_hint *out, uint32_t slopes[8 * EXEC_SECP_SLOPES_MAX],
                     const struct td_hash *digest, const uint8_t r[32], const uint8_t s[32],
                     uint32_t parity, const uint8_t pubkey_xy[64])
 {
     struct exec_secp_claim claim;
-    struct exec_fe x;
-    *out = (struct exec_secp_hint){.slope_count = 0};
-    if (!exec_secp_claim_get(&claim, digest, r, s, parity, pubkey_xy))
+    if (!hint_make(out, &claim, digest, r, s, parity, pubkey_xy))
         return false;
-    x = claim.nonce.x;
-    if (!exec_point_lift(&claim.nonce, &x, parity))
-        return false;
-    splits_make(out, &claim);
-    exec_fe_to_words(out->r_y, &claim.nonce.y);
     uint32_t own[8 * EXEC_SECP_SLOPES_MAX]; /* the check below wants them in any case */
     uint32_t *made = slopes != NULL ? slopes : own;
     uint32_t count = slopes_make(made, &claim, out);

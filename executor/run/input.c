@@ -1,5 +1,6 @@
 /* Making a run's input natively; the reading side is run.c. */
 #include "executor/crypto/secp_batch.h"
+#include "executor/crypto/words.h"
 #include "executor/run.h"
 #include "executor/run/words.h"
 
@@ -209,7 +210,10 @@ enum td_error exec_run_finish(struct exec_run_writer *w, uint32_t block_count)
 static void put_key(struct exec_run_writer *w, const struct exec_run_key *k, uint32_t *slopes)
 {
     struct exec_secp_hint hint;
-    if (!k->found || !exec_secp_hint(&hint, slopes, &k->digest, k->r, k->s, k->parity, k->xy)) {
+    if (!k->found ||
+        !(slopes != NULL
+              ? exec_secp_hint(&hint, slopes, &k->digest, k->r, k->s, k->parity, k->xy)
+              : exec_secp_hint_recovered(&hint, &k->digest, k->r, k->s, k->parity, k->xy))) {
         put_u32(w, HINT_NONE);
         return;
     }
@@ -223,7 +227,9 @@ static void put_key(struct exec_run_writer *w, const struct exec_run_key *k, uin
 static void put_claim(struct exec_run_writer *w, const struct exec_run_key *k)
 {
     struct exec_secp_claim claim;
-    if (!k->found || !exec_secp_nonce_y(claim.r_y, k->r, k->parity)) {
+    memcpy(claim.r_y, k->r_y, sizeof claim.r_y);
+    if (!k->found ||
+        (exec_words_length(k->r_y, 8) == 0 && !exec_secp_nonce_y(claim.r_y, k->r, k->parity))) {
         put_u32(w, HINT_NONE);
         return;
     }

@@ -100,6 +100,32 @@ Test(secp_lanes, random_numbers_recover_in_the_lanes_as_in_the_library)
     cr_expect_gt(total, batches() * BATCH / 3, "half of all r are the x of a point");
 }
 
+/* With the digest 0 and s = r, the key is the nonce point itself. */
+Test(secp_lanes, nonce_points_are_those_of_the_library)
+{
+    for (size_t n = 0; n < 200; n++) {
+        const size_t count = 2 + 2 * (n % (TD_SECP_NONCES_MAX / 2));
+        struct td_secp_signed items[TD_SECP_NONCES_MAX];
+        struct td_secp_signer want[TD_SECP_NONCES_MAX];
+        uint32_t ys[TD_SECP_NONCES_MAX][8];
+        for (size_t i = 0; i < count; i++) {
+            const struct td_u256 r = n % 3 == 0 ? extreme() : uniform();
+            items[i] = signed_of((struct td_u256){}, r, r);
+        }
+        cr_assert(td_secp_path_set(secp, TD_SECP_LIBRARY));
+        (void)td_secp_recover_many(secp, NULL, want, items, count);
+        for (enum td_secp_path path = TD_SECP_AVX2; path < TD_SECP_PATHS; path++) {
+            if (!td_secp_path_set(secp, path))
+                continue;
+            td_secp_nonce_ys(secp, ys, items, count);
+            for (size_t i = 0; i < count; i++) {
+                const struct td_u256 y = td_u256_from_be(want[i].xy + 32);
+                cr_assert_arr_eq(ys[i], &y, sizeof y, "path %d", (int)path);
+            }
+        }
+    }
+}
+
 Test(secp_lanes, extreme_numbers_recover_as_in_the_library)
 {
     size_t by_vector = 0, total = 0;

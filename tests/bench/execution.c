@@ -1,11 +1,12 @@
 /* The CPU time that a transfer takes the node's execution thread, and all threads that help it.
  *
- *     bench_execution [ACCOUNTS [THREADS [FOLDER]]]
+ *     bench_execution [ACCOUNTS [THREADS [FOLDER [VERSION [TRANSFERS]]]]]
  *
  * Full blocks of transfers between ACCOUNTS (256) random accounts run on a chain database, with a
  * pool of THREADS (2) threads, the executing one included.  Senders are recovered beforehand, as
  * the mempool does.  With a FOLDER, blocks also write their witnesses for provers there.  A helper
- * that finds no free core leaves its share to the execution thread. */
+ * that finds no free core leaves its share to the execution thread.  The chain is raised to
+ * protocol VERSION (2), and a block has TRANSFERS (1,400). */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -63,6 +64,16 @@ static void run_block(double *own_ns, double *all_ns)
     node_blob_drop(payload);
 }
 
+static void raise_version(void)
+{
+    struct node_executed e;
+    bed.raise = true;
+    bed_block(&bed, true);
+    TD_ASSERT(bed_execute(&bed, &e) == TD_OK);
+    bed_commit(&bed, &e);
+    node_executed_free(&e);
+}
+
 static void fund(uint32_t accounts)
 {
     struct td_secp_key key;
@@ -80,28 +91,36 @@ int main(int argc, char **argv)
 {
     const unsigned long accounts = argc > 1 ? strtoul(argv[1], NULL, 10) : 256u;
     const unsigned long threads = argc > 2 ? strtoul(argv[2], NULL, 10) : 2u;
+    const unsigned long version = argc > 4 ? strtoul(argv[4], NULL, 10) : 2u;
+    const unsigned long transfers = argc > 5 ? strtoul(argv[5], NULL, 10) : BLOCK_TXS;
     struct bench_series own, all;
     struct td_rng rng;
-    if (accounts == 0 || accounts > ACCOUNTS_MAX - FUNDERS || threads == 0 || threads > 256u) {
-        (void)fprintf(stderr, "usage: bench_execution [ACCOUNTS [THREADS [FOLDER]]]\n");
+    if (accounts == 0 || accounts > ACCOUNTS_MAX - FUNDERS || threads == 0 || threads > 256u ||
+        version - 2u > EXEC_VERSION_MAX - 2u || transfers - 1u >= BLOCK_TXS) {
+        (void)fprintf(
+            stderr, "usage: bench_execution [ACCOUNTS [THREADS [FOLDER [VERSION [TRANSFERS]]]]]\n");
         return EXIT_FAILURE;
     }
     genesis_version = 2;
     bed_init(&bed, 0);
     bed.pool = threads > 1u ? td_pool_new(threads - 1u) : NULL;
+    bed.packs = true; /* as in a node */
     bed.archive = argc > 3 ? argv[3] : NULL;
     TD_ASSERT(bed_reopen(&bed, 0) == TD_OK);
+    for (unsigned long raised = 2; raised < version; raised++)
+        raise_version();
     fund(FUNDERS + (uint32_t)accounts);
     td_rng_init(&rng, 1);
     for (uint32_t block = 0; block < WARM_BLOCKS + BENCH_RUNS; block++) {
         const uint32_t run = block < WARM_BLOCKS ? 0 : block - WARM_BLOCKS;
-        while (bed.count < BLOCK_TXS) {
+        while (bed.count < transfers) {
             const uint32_t from = FUNDERS + (uint32_t)td_rng_below(&rng, accounts);
             transfer(from, FUNDERS + (uint32_t)td_rng_below(&rng, accounts), 1);
         }
         run_block(&own.value[run], &all.value[run]);
     }
-    bench_group("A transfer in a full block");
+    bench_group(transfers == BLOCK_TXS ? "A transfer in a full block"
+                                       : "A transfer in a small block");
     bench_row("the execution thread", BENCH_US, &own, 0);
     bench_row("all threads", BENCH_US, &all, 0);
     bed_free(&bed);

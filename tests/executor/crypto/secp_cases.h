@@ -74,5 +74,12 @@ static inline bool agree(const secp256k1_context *lib, const struct signature *s
                  found, "%s: hint", what);
     cr_assert_leq(hint.slope_count, EXEC_SECP_SLOPES_MAX);
     cr_assert_eq(verify(sig, want, &hint, slopes), found, "%s: check", what);
+    if (found) {
+        struct exec_secp_hint quick;
+        hint.slope_count = 0;
+        cr_assert(
+            exec_secp_hint_recovered(&quick, &sig->digest, sig->r, sig->s, sig->parity, want));
+        cr_assert_arr_eq(&quick, &hint, sizeof hint, "%s: without the walk", what);
+    }
     return found;
 }
