@@ -82,6 +82,14 @@ static inline size_t exec_run_header_at(size_t start_words)
 TD_MUST_CHECK enum td_error exec_run(struct exec_statement *out, const uint32_t *words,
                                      size_t word_count, struct td_arena *memory);
 
+#ifndef TD_CHIPS
+/* The same with the caller's batch for the claims of keys (executor/crypto/secp_batch.h). */
+struct exec_secp_batch;
+TD_MUST_CHECK enum td_error exec_run_with(struct exec_statement *out, const uint32_t *words,
+                                          size_t word_count, struct td_arena *memory,
+                                          struct exec_secp_batch *claims);
+#endif
+
 /* ---- native side: making the input */
 
 /* Words are appended to a caller's buffer; `need` counts on when it is full. */
@@ -125,6 +133,7 @@ struct exec_run_key {
     struct td_hash digest;
     uint8_t r[32], s[32];
     uint32_t parity;
+    uint32_t r_y[8]; /* of the nonce point, as a claim has it; zero: the hint's maker finds it */
 };
 
 /* Bytes of the witness's input section for a block; arena memory.  slopes: for a guest without
