@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/core/hex.h"
+#include "base/core/keccak.h"
 #include "settlement/client/rpc_internal.h"
 
 /* In the answer's list of hashes. */
@@ -102,6 +103,82 @@ enum td_error l1_rpc_block_has(struct l1_rpc *rpc, uint64_t number, const struct
     return err;
 }
 
+/* The digest of a call is that of its recipient, unless it creates, its value and its data. */
+static void begin_digest(struct td_keccak *k, const struct td_addr *to, const struct td_wei *value)
+{
+    uint8_t bytes[1u + TD_ADDR_BYTES + TD_WEI_BYTES] = {to != NULL};
+    if (to != NULL)
+        memcpy(bytes + 1, to->b, TD_ADDR_BYTES);
+    td_wei_encode(bytes + 1 + TD_ADDR_BYTES, value);
+    td_keccak_init(k);
+    td_keccak_update(k, bytes, sizeof bytes);
+}
+
+/* Of a full transaction; zero for a malformed one. */
+static struct td_hash digest_of(const json_t *tx)
+{
+    const char *to = json_string_value(json_object_get(tx, "to"));
+    const char *wei = json_string_value(json_object_get(tx, "value"));
+    const char *input = json_string_value(json_object_get(tx, "input"));
+    struct td_hash digest = {{0}};
+    struct td_addr callee;
+    struct td_wei value;
+    struct td_keccak k;
+    if ((to != NULL && td_addr_parse(&callee, to, strlen(to)) != TD_OK) || wei == NULL ||
+        td_quantity_parse(&value, wei, strlen(wei)) != TD_OK || input == NULL ||
+        strncmp(input, "0x", 2) != 0)
+        return digest;
+    begin_digest(&k, to != NULL ? &callee : NULL, &value);
+    for (const char *digits = input + 2; *digits != '\0'; digits += 2) {
+        uint8_t byte;
+        if (td_hex_decode_fixed(&byte, 1, TD_HEX_BARE, digits, 2) != TD_OK)
+            return digest;
+        td_keccak_update(&k, &byte, 1);
+    }
+    td_keccak_final(&k, &digest);
+    return digest;
+}
+
+/* A sender's key, the call's digest and the hash, of each transaction that has a key. */
+static bool read_calls(struct l1_buffer *out, const json_t *result, const json_t *error)
+{
+    const json_t *list = json_object_get(result, "transactions");
+    bool good =
+        error == NULL && json_is_array(list) && l1_buffer_put(out, NULL, 0, L1_ANSWER_BYTES_MAX);
+    for (size_t i = 0; good && i < json_array_size(list); i++) {
+        const json_t *tx = json_array_get(list, i);
+        const struct td_hash digest = digest_of(tx);
+        const size_t before = out->len;
+        good = put_sender_key(out, tx) &&
+               (out->len == before ||
+                (l1_buffer_put(out, digest.b, sizeof digest.b, L1_ANSWER_BYTES_MAX) &&
+                 put_hash(out, json_object_get(tx, "hash"))));
+    }
+    return good;
+}
+
+enum td_error l1_rpc_block_call(struct l1_rpc *rpc, uint64_t number, const struct td_addr *account,
+                                uint64_t nonce, const struct l1_call *call, struct td_hash *out)
+{
+    char params[48];
+    struct td_hash wanted[2] = {sender_key(account, nonce)};
+    struct td_keccak k;
+    struct l1_buffer answer;
+    begin_digest(&k, call->create ? NULL : &call->to, &call->value);
+    td_keccak_update(&k, call->data.ptr, call->data.len);
+    td_keccak_final(&k, &wanted[1]);
+    (void)snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",true]", number);
+    const enum td_error err =
+        l1_rpc_ask(rpc, &(struct l1_question){"eth_getBlockByNumber", params, read_calls}, &answer);
+    size_t at = 0;
+    while (at < answer.len && memcmp(answer.ptr + at, wanted, sizeof wanted) != 0)
+        at += sizeof wanted + sizeof *out;
+    if (at < answer.len)
+        memcpy(out, answer.ptr + at + sizeof wanted, sizeof *out);
+    free(answer.ptr);
+    return err != TD_OK || at < answer.len ? err : TD_E_NOTFOUND;
+}
+
 static const struct l1_nonce_step *step_of(const struct l1_inclusions *in, uint64_t nonce)
 {
     for (uint32_t age = 1; age <= L1_SLOTS_MAX; age++) {
@@ -148,7 +225,8 @@ bool l1_inclusions_recover(struct l1_inclusions *in, struct l1_rpc *rpc,
 /* The nonces that led to the step may be wrong: a backend may answer from another fork, from its
  * own head, or with an empty account.  So one of its blocks must show the transaction itself. */
 static enum td_error confirm_absence(const struct l1_nonce_step *s, struct l1_rpc *rpc,
-                                     const struct td_hash *key, enum l1_inclusion *out)
+                                     const struct td_hash *key, enum l1_inclusion *out,
+                                     uint64_t *found)
 {
     struct td_hash link[TRANSACTIONS] = {[PARENT] = s->after};
     for (uint64_t block = s->after_block; block > s->before_block; block--) {
@@ -161,6 +239,7 @@ static enum td_error confirm_absence(const struct l1_nonce_step *s, struct l1_rp
             return l1_rpc_cause(rpc) == L1_CAUSE_PRUNED ? TD_OK : err;
         if (which == 0) {
             *out = L1_INCLUSION_ABSENT;
+            *found = block;
             break;
         }
     }
@@ -190,5 +269,5 @@ enum td_error l1_inclusions_find(const struct l1_inclusions *in, struct l1_rpc *
         expected = link[PARENT];
     }
     const struct td_hash key = sender_key(account, nonce);
-    return td_hash_eq(&expected, &s->before) ? confirm_absence(s, rpc, &key, out) : TD_OK;
+    return td_hash_eq(&expected, &s->before) ? confirm_absence(s, rpc, &key, out, block) : TD_OK;
 }

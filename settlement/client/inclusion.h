@@ -8,6 +8,7 @@
 
 #include "settlement/client/outbox.h"
 #include "settlement/client/rpc.h"
+#include "settlement/client/tx.h"
 
 /* The most blocks that are read about one nonce: an outage of 50 minutes. */
 #define L1_INCLUSION_BLOCKS_MAX 256u
@@ -39,13 +40,19 @@ enum l1_inclusion {
     L1_INCLUSION_ABSENT, /* a block has another transaction of the account with the nonce */
 };
 
-/* Look for hashes[count] where `nonce` was used.  FOUND: *which of them, in *block.  Errors of
- * rpc.h: ask again later. */
+/* Look for hashes[count] where `nonce` was used.  FOUND: *which of them, in *block.  ABSENT: the
+ * other one is in *block.  Errors of rpc.h: ask again later. */
 TD_MUST_CHECK enum td_error l1_inclusions_find(const struct l1_inclusions *in, struct l1_rpc *rpc,
                                                const struct td_addr *account, uint64_t nonce,
                                                const struct td_hash *hashes, size_t count,
                                                enum l1_inclusion *out, size_t *which,
                                                uint64_t *block);
+
+/* The hash of the account's transaction with `nonce` in block `number`, if that makes `call` at any
+ * fees, as after a wallet's speed-up.  TD_E_NOTFOUND: it makes another. */
+TD_MUST_CHECK enum td_error l1_rpc_block_call(struct l1_rpc *rpc, uint64_t number,
+                                              const struct td_addr *account, uint64_t nonce,
+                                              const struct l1_call *call, struct td_hash *out);
 
 /* Whether block `number` has this transaction.  TD_E_NOTFOUND: there is no such block. */
 TD_MUST_CHECK enum td_error l1_rpc_block_has(struct l1_rpc *rpc, uint64_t number,

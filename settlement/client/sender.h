@@ -14,7 +14,7 @@
  * in a new process.
  * 4. Other programs may use the account (nonces.h).  A new transaction queues behind theirs, and
  * nothing is sent while one of theirs has its nonce.  A nonce that they took is given up when that
- * is final, and the call gets another.
+ * is final, and the call gets another, unless their transaction has made that very call.
  * 5. A call that reverts in its block is run again to find out why.  Unless the contract gives a
  * reason, later calls of that function get more gas.
  * 6. Nothing is signed or sent while l1_rpc_behind holds.
