@@ -1,9 +1,11 @@
 #include "chain/twin/twin.h"
 
+#include <pthread.h>
 #include <string.h>
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
+#include "base/core/keccak.h"
 #include "chain/twin/twin_code.h"
 #include "executor/volition.h"
 
@@ -35,4 +37,38 @@ void node_twin_of(struct node_twin *out, const struct td_addr *token)
         memcpy(out->creation + out->creation_len - TD_ADDR_BYTES, token->b, TD_ADDR_BYTES);
     }
     out->address = exec_off_factory_creates(td_bytes_of(out->creation, out->creation_len));
+}
+
+/* A node asks for every payment that it admits, so the code is hashed only once. */
+static struct td_addr ether_twin;
+static struct td_keccak before_token; /* the init code of a token's twin, up to that address */
+
+static void hash_code(void)
+{
+    struct node_twin twin;
+    node_twin_of(&twin, &(struct td_addr){{0}});
+    ether_twin = twin.address;
+    node_twin_of(&twin, &(struct td_addr){{1}});
+    td_keccak_init(&before_token);
+    td_keccak_update(&before_token, twin.creation + WORD_BYTES,
+                     twin.creation_len - WORD_BYTES - TD_ADDR_BYTES);
+}
+
+struct td_addr node_twin_address(const struct td_addr *token)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    uint8_t preimage[1u + TD_ADDR_BYTES + 2u * WORD_BYTES] = {0xff}; /* EIP-1014 */
+    struct td_hash hash;
+    struct td_addr address;
+    TD_ASSERT(pthread_once(&once, hash_code) == 0);
+    if (td_addr_is_zero(token))
+        return ether_twin;
+    struct td_keccak k = before_token;
+    td_keccak_update(&k, token->b, TD_ADDR_BYTES);
+    td_keccak_final(&k, &hash);
+    memcpy(preimage + 1, EXEC_OFF_FACTORY_ADDRESS.b, TD_ADDR_BYTES);
+    memcpy(preimage + sizeof preimage - WORD_BYTES, hash.b, WORD_BYTES);
+    td_keccak256(&hash, preimage, sizeof preimage);
+    memcpy(address.b, hash.b + TD_HASH_BYTES - TD_ADDR_BYTES, TD_ADDR_BYTES);
+    return address;
 }

@@ -14,6 +14,8 @@ struct node_twin {
 
 /* `token` is an address on L2, or zero for ether. */
 void node_twin_of(struct node_twin *out, const struct td_addr *token);
+/* The address alone, for a few permutations of Keccak. */
+struct td_addr node_twin_address(const struct td_addr *token);
 
 /* What users are told before their money goes off chain; NULL ends it. */
 extern const char *const NODE_TWIN_RISKS[];

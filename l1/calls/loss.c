@@ -32,6 +32,7 @@ static const char WITHDRAW[] =
 static const char DEPOSIT[] = "To deposit, use `tandem bridge deposit`, which sends on L1";
 static const char OWNED[] = "Name a recipient that somebody controls";
 static const char OFF_CHAIN[] = "Name an account, which can then use `tandem volition in`";
+static const char INTO_TWIN[] = "To move money off chain, use `tandem volition in`";
 static const char NO_L1[] = "Withdraw only from a chain whose genesis has an l1.contract";
 
 static const char FAST[] = "For a fast transfer or withdrawal, use `tandem bridge` with --fast";
@@ -134,9 +135,18 @@ static bool is_bridged_token(const struct node_loss_chain *chain, const struct t
 
 static bool is_twin(const struct td_addr *addr, const struct td_addr *l2_token)
 {
-    struct node_twin twin;
-    node_twin_of(&twin, l2_token);
-    return td_addr_eq(addr, &twin.address);
+    const struct td_addr twin = node_twin_address(l2_token);
+    return td_addr_eq(addr, &twin);
+}
+
+/* For a plain transfer of `token`, an address on L2.  Only a twin knows what to do with itself. */
+static bool is_kept_by_twin(struct node_loss *out, const struct td_addr *token,
+                            const struct td_addr *to)
+{
+    return !td_addr_eq(token, to) &&
+           ((is_twin(to, &(struct td_addr){{0}}) &&
+             lost(out, to, "ether's off-chain twin", INTO_TWIN)) ||
+            (is_twin(to, token) && lost(out, to, "the token's off-chain twin", INTO_TWIN)));
 }
 
 bool node_loss_at_twin(struct node_loss *out, const struct td_addr *l2_bridge,
@@ -290,7 +300,8 @@ static const struct function {
 };
 
 static bool loses_to_recipient(struct node_loss *out, const struct node_loss_chain *chain,
-                               enum callee callee, struct td_bytes data)
+                               enum callee callee, const struct td_addr *contract,
+                               struct td_bytes data)
 {
     struct td_reader r;
     struct td_addr to;
@@ -303,7 +314,8 @@ static bool loses_to_recipient(struct node_loss *out, const struct node_loss_cha
         (void)td_get_view(&r, f->recipient * WORD + PADDING);
         td_get_addr(&r, &to);
         return r.err == TD_OK &&
-               (f->on_l1 ? node_loss_on_l1(out, chain, &to) : node_loss_on_l2(out, chain, &to));
+               ((f->on_l1 ? node_loss_on_l1(out, chain, &to) : node_loss_on_l2(out, chain, &to)) ||
+                (callee == ANY_TOKEN && is_kept_by_twin(out, contract, &to)));
     }
     return false;
 }
@@ -321,7 +333,7 @@ static bool loses_at_l2_bridge(struct node_loss *out, const struct node_loss_cha
     const bool sends = abi_l2_bridge_send_decode(&send, data);
     if (sends && order_of(&order, &chain->l1, &send))
         return node_loss_of_order(out, chain, &order, false);
-    if (loses_to_recipient(out, chain, L2_BRIDGE, data))
+    if (loses_to_recipient(out, chain, L2_BRIDGE, l2_bridge, data))
         return true;
     if (sends)
         return node_loss_at_twin(out, l2_bridge, &send.token, &send.recipient);
@@ -377,7 +389,7 @@ static bool loses_at_reserved(struct node_loss *out, const struct node_loss_chai
             return lost(out, to, "a way out to L1, and this chain has no L1", NO_L1);
         break;
     }
-    return has_value && loses_to_recipient(out, chain, EXIT, data);
+    return has_value && loses_to_recipient(out, chain, EXIT, to, data);
 }
 
 bool node_loss_of_call(struct node_loss *out, const struct node_loss_chain *chain,
@@ -392,7 +404,7 @@ bool node_loss_of_call(struct node_loss *out, const struct node_loss_chain *chai
     if (r == NULL && has_value && node_loss_of_payment(out, chain, to))
         return true;
     if (!is(to, &chain->l1.l2_bridge))
-        return loses_to_recipient(out, chain, ANY_TOKEN, data);
+        return loses_to_recipient(out, chain, ANY_TOKEN, to, data);
     return loses_at_l2_bridge(out, chain, data);
 }
 
@@ -408,7 +420,10 @@ bool node_loss_of_payment(struct node_loss *out, const struct node_loss_chain *c
     return is_pinned(out, &chain->l1, to) ||
            (!is_precompile(to) && is_ownerless(out, chain, node_reserved_of(to), to) &&
             !has_contract(chain, to)) ||
-           is_on_wrong_layer(out, chain, to);
+           is_on_wrong_layer(out, chain, to) ||
+           (is_twin(to, &(struct td_addr){{0}}) && !has_contract(chain, to) &&
+            lost(out, to, "the address of ether's off-chain twin, which does not exist yet",
+                 INTO_TWIN));
 }
 
 /* ---- logs */
@@ -477,6 +492,16 @@ static bool enters_lockbox(const struct node_l1_contracts *c, const struct exec_
     return false;
 }
 
+/* Whether the contract that `in` pays logs anything behind it, as a twin does when it credits. */
+static bool is_credited(const struct td_addr *to, const struct exec_log *in,
+                        const struct exec_log *end)
+{
+    for (const struct exec_log *log = in + 1; log < end; log++)
+        if (td_addr_eq(&log->addr, to))
+            return true;
+    return false;
+}
+
 static bool loses_token(struct node_loss *out, const struct node_loss_chain *chain,
                         const struct exec_log *log, const struct exec_log *end)
 {
@@ -485,7 +510,8 @@ static bool loses_token(struct node_loss *out, const struct node_loss_chain *cha
     if ((is(&to, &c->advance) && passes_advance(&to, log, end)) ||
         (is(&to, &c->lockbox) && enters_lockbox(c, log, end)))
         return false;
-    return !is_precompile(&to) && node_loss_on_l2(out, chain, &to);
+    return (!is_precompile(&to) && node_loss_on_l2(out, chain, &to)) ||
+           (is_kept_by_twin(out, &log->addr, &to) && !is_credited(&to, log, end));
 }
 
 /* Filled and Settled name whom Advance pays, and a token's next log says in what. */

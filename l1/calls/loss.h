@@ -8,6 +8,7 @@
  *    account that cannot be read counts as one with code of its own. */
 #pragma once
 
+#include "executor/tx.h"
 #include "executor/types.h"
 #include "l1/calls/l1.h"
 #include "settlement/bindings.h"
@@ -25,6 +26,16 @@ struct node_loss {
     const char *what;   /* fits "ADDRESS is ..."; static, like `advice` */
     const char *advice; /* a sentence without its stop */
 };
+
+/* Could anybody repeat this transaction on every chain where its sender has the same nonce?
+ * Creations do not count, since keyless deployments rely on that. */
+static inline bool node_loss_by_replay(const struct exec_tx *tx)
+{
+    return tx->type == 0 && !tx->has_chain_id && !tx->is_create;
+}
+/* It begins with geth's words, which clients match. */
+#define NODE_LOSS_BY_REPLAY                                                                        \
+    "only replay-protected (EIP-155) transactions allowed over RPC: sign with the chain's id"
 
 /* Would ether or a token that is credited to `to` be lost?  *out is valid if so. */
 bool node_loss_on_l2(struct node_loss *out, const struct node_loss_chain *chain,

@@ -423,8 +423,9 @@ Test(old_chain, no_bridge_credits_a_twin)
         {L2_BRIDGE, 0, SEND, {"2", TOKEN, FRIEND, "7", "c0", "1", "0"}, NULL},
         {L2_BRIDGE, 0, "withdraw(address,address,uint256)", {TOKEN, TOKEN_TWIN, "7"}, "token's"},
         {"8001", 7, "withdraw(address)", {ETHER_TWIN}, "ether's off-chain twin"},
-        /* These move ether off chain and back. */
-        {ETHER_TWIN, 7, NULL, {NULL}, NULL},
+        {ETHER_TWIN, 7, NULL, {NULL}, "does not exist yet"},
+        {TOKEN, 0, TRANSFER, {ETHER_TWIN, "7"}, "ether's off-chain twin"},
+        /* This moves ether back on chain. */
         {ETHER_TWIN, 0, TRANSFER, {ETHER_TWIN, "7"}, NULL},
     };
     /* Logs TransferSent(0, 0, 0, the word behind the selector). */
@@ -436,6 +437,40 @@ Test(old_chain, no_bridge_credits_a_twin)
     EXPECT_IN(simulate("eth_estimateGas", &inner, LOGGER), "ether's off-chain twin");
     inner.words[0] = FRIEND;
     cr_expect_eq(simulate("eth_estimateGas", &inner, LOGGER)[0], '"');
+}
+
+Test(old_chain, a_twin_takes_ether_once_it_exists_and_no_plain_transfer_of_its_token)
+{
+    const struct row payment = {.to = ETHER_TWIN, .wei = 7};
+    const struct td_addr l2_bridge = address(L2_BRIDGE), on_l1 = address(TOKEN);
+    const struct td_addr token = node_l1_bridged_token(&l2_bridge, &on_l1);
+    const struct row transfer = {
+        rpc_hex(token.b, TD_ADDR_BYTES) + 2, 0, TRANSFER, {TOKEN_TWIN, "7"}, NULL};
+    cr_expect_eq(simulate("eth_estimateGas", &payment,
+                          "\"0x" ETHER_TWIN "\":{\"code\":\"0x5b5b5b5b5b5b5b5b\"}")[0],
+                 '"');
+    expect_verdict(&transfer, "the token's off-chain twin");
+}
+
+Test(old_chain, only_a_creation_or_a_development_chain_does_without_a_chain_id)
+{
+    for (uint32_t i = 0; i < 4; i++) {
+        const bool development = i % 2 == 1, creates = i >= 2;
+        struct exec_tx tx = {.nonce = i,
+                             .gas_limit = 100000,
+                             .fee_cap = exec_u256_of(3000000000),
+                             .tip_cap = exec_u256_of(3000000000),
+                             .is_create = creates,
+                             .to = address(FRIEND)};
+        struct td_secp_key key;
+        struct td_bytes raw;
+        genesis_key(w.bed.wallet.secp, &key, 0);
+        cr_assert_eq(node_ledger_sign(&w.bed.wallet, &tx, &key), TD_OK);
+        cr_assert_eq(node_ledger_encode(&w.bed.wallet, &raw, &tx), TD_OK);
+        w.bed.genesis->development = development;
+        EXPECT_IN(rpc_call(&w, 0, "eth_sendRawTransaction", "\"%s\"", rpc_hex(raw.ptr, raw.len)),
+                  development || creates ? "\"0x" : "only replay-protected");
+    }
 }
 
 #define HEAD_BYTES 141u /* of a transfer (Transfer.sol) */
@@ -726,6 +761,8 @@ Test(old_chain, tokens_reach_advance_and_lockbox_only_by_their_own_functions)
         {"the L2 bridge", {FILLED(L2_BRIDGE)}},
         {"ether's off-chain", {FILLED(ETHER_TWIN)}},
         {"token's off-chain", {SETTLED(TOKEN_TWIN), MOVES(BRIDGED, ADVANCE, TOKEN_TWIN)}},
+        {"token's off-chain", {MOVES(BRIDGED, SENDER, TOKEN_TWIN)}},
+        {NULL, {MOVES(BRIDGED, SENDER, TOKEN_TWIN), MOVES(TOKEN_TWIN, "0", SENDER)}},
     };
     static const uint8_t AMOUNTS[2][32] = {{[31] = 1}, {[31] = 2}};
     const struct exec_reader state = {.account = no_account};

@@ -57,6 +57,10 @@ static enum td_error newest_account(void *self, const struct td_addr *addr,
 bool node_rpc_loss_check_tx(struct node_rpc_call *c, const struct exec_tx *tx)
 {
     const struct exec_reader state = {.self = &c->rpc->backend, .account = newest_account};
+    if (node_loss_by_replay(tx) && !c->rpc->backend.genesis->development) {
+        node_rpc_fail(c, NODE_RPC_SERVER, NODE_LOSS_BY_REPLAY);
+        return false;
+    }
     return check(c, &state, tx, false);
 }
 
