@@ -10,7 +10,7 @@
  *     wrap, unwrap     L2 transaction
  *
  * 1. A command that is interrupted continues when it is run again with the same arguments; it sends
- *    nothing twice.  Once it has ended, the same arguments begin a new one.
+ *    nothing twice.  Once it has written its result, the same arguments begin a new one.
  * 2. An L1 transaction counts when its block is confirmed as [l1] confirmations says.  Until then
  *    it is sent again if a reorg drops it.
  * 3. Progress goes to `out`, or with --json to `err`, and `out` gets one object at the end. */

@@ -20,6 +20,8 @@ struct claim {
     uint64_t batch, index;
     struct bridge_message message;
     struct bridge_asset asset;
+    struct td_addr payee; /* of a withdrawal, as the node describes it */
+    struct td_wei value;
     bool has_order; /* then the withdrawal pays `escrow`, which only `advance` can empty */
     struct abi_order order;
     struct td_addr advance, escrow;
@@ -74,6 +76,8 @@ static bool describe(struct l1_session *s, struct claim *c, const json_t *answer
         (session_is(answer, "type", "token") &&
          !session_get_fixed(c->asset.token.b, TD_ADDR_BYTES, json_object_get(answer, "token"))))
         return session_bad_answer(s, METHOD);
+    c->payee = to;
+    c->value = value;
     if (!bridge_asset_read(s, &c->asset) || !take_order(s, c, answer, &to) ||
         (c->redirects && !bridge_check_twin(s, &c->asset.token, &c->to)))
         return false;
@@ -93,6 +97,19 @@ static bool describe(struct l1_session *s, struct claim *c, const json_t *answer
     return true;
 }
 
+/* L1 checks and pays the payload alone (Bridge.sol), so that must end in what is reported. */
+static bool pays_as_described(const struct claim *c)
+{
+    uint8_t payment[2u * TD_ADDR_BYTES + TD_WEI_BYTES];
+    const struct td_bytes payload = c->message.abi.payload;
+    const size_t skipped = td_addr_is_zero(&c->asset.token) ? TD_ADDR_BYTES : 0;
+    memcpy(payment, c->asset.token.b, TD_ADDR_BYTES);
+    memcpy(payment + TD_ADDR_BYTES, c->payee.b, TD_ADDR_BYTES);
+    td_wei_encode(payment + sizeof payment - TD_WEI_BYTES, &c->value);
+    return payload.len == 1u + sizeof payment - skipped &&
+           memcmp(payload.ptr + 1, payment + skipped, payload.len - 1u) == 0;
+}
+
 /* Asked at every look: a new era can move a withdrawal into another batch. */
 static bool fetch(struct l1_session *s, struct claim *c, const char *params, bool first)
 {
@@ -101,8 +118,10 @@ static bool fetch(struct l1_session *s, struct claim *c, const char *params, boo
         return false;
     if (answer == NULL)
         return session_fail(s, NODE_EXIT_CHECK_FAILED, "the L2 node no longer has this message");
-    const bool good = (decode_proof(c, answer) || session_bad_answer(s, METHOD)) &&
-                      (!first || describe(s, c, answer));
+    const bool good =
+        (decode_proof(c, answer) || session_bad_answer(s, METHOD)) &&
+        (!first || describe(s, c, answer)) &&
+        (!c->closed || c->entry != NULL || pays_as_described(c) || session_bad_answer(s, METHOD));
     json_decref(answer);
     session_put_number(c->report, "batch", c->batch);
     session_put_number(c->report, "index", c->index);

@@ -8,10 +8,11 @@
 #define COMMON                                                                                     \
     "  --sender FILE    keystore or hex key of the account; else [l1] keystore\n"                  \
     "  --l1 URL, --rpc URL  a node of L1 and one of L2; else those of the home\n"                  \
-    "  --contract ADDR  the chain on L1, where neither a home nor an L2 node names it\n"           \
+    "  --contract ADDR  the chain on L1; else that of the home, or of an L2 node on loopback\n"    \
     "  --gas-limit N    of a request's call on L2; else it is estimated\n"                         \
     "  --max-fee AMOUNT the most that a request may cost (0.05ether)\n"                            \
-    "  --no-wait        wait only for this command's own transaction\n\n"                          \
+    "  --no-wait        wait only for this command's own transaction\n"                            \
+    "  --again          pay once more, although an earlier run has not reported its payment\n\n"   \
     "An interrupted command continues when it is run again.\n"                                     \
     "Exit: 0 done, or with --no-wait only waiting is left; 1 refused or failed; 69 no answer."
 
@@ -41,8 +42,8 @@ static const char WITHDRAW_USAGE[] =
     "usage: tandem bridge withdraw AMOUNT [--token ADDR] [--to ADDR] [--fast | --force]\n\n"
     "Starts moving ether or tokens to L1, where `tandem bridge claim` collects them.\n\n" FAST
     "  --force          send it as a request on L1; --max-fee then bounds that request's fee\n"
-    "  --token, --to, --sender, --l1, --rpc, --contract, --gas-limit, --no-wait  as for `tandem "
-    "bridge`";
+    "  --token, --to, --sender, --l1, --rpc, --contract, --gas-limit, --no-wait, --again  as for "
+    "`tandem bridge`";
 
 static const char TRANSFER_USAGE[] =
     "usage: tandem bridge transfer AMOUNT --chain ID [--token ADDR] [--to ADDR] [--message "
@@ -52,8 +53,8 @@ static const char TRANSFER_USAGE[] =
     "  --message TEXT   or hex behind 0x, for the recipient's contract; AMOUNT may then be 0\n"
     "  --valid-for TIME  after that, it comes back if it is not delivered; bare: seconds (30d)\n"
     "  --destination-rpc URL  a node of that chain: wait until it is delivered; --fast needs "
-    "it\n" FAST
-    "  --token, --to, --sender, --l1, --rpc, --contract, --no-wait  as for `tandem bridge`";
+    "it\n" FAST "  --token, --to, --sender, --l1, --rpc, --contract, --no-wait, --again  as for "
+    "`tandem bridge`";
 
 static const char DELIVER_USAGE[] =
     "usage: tandem bridge deliver HASH --destination-rpc URL [--to ADDR]\n\n"
@@ -73,7 +74,7 @@ static const char LOCKBOX_USAGE[] =
     "  wrap    lock the token, and get as much of the mirror on this chain\n"
     "  unwrap  give the mirror back, and unlock the token\n\n"
     "  --token ADDR     the token's address on this chain, or its mirror's on L1 or L2\n"
-    "  --sender, --l1, --rpc, --contract, --max-fee, --no-wait  as for `tandem bridge`";
+    "  --sender, --l1, --rpc, --contract, --max-fee, --no-wait, --again  as for `tandem bridge`";
 
 static const char FORCE_USAGE[] =
     "usage: tandem force SIGNED_TRANSACTION | --to ADDR [--value AMOUNT] [--data HEX]\n\n"
@@ -86,7 +87,7 @@ static const char VOLITION_USAGE[] =
     "  in   move ether (1.5ether) or tokens (12.5) on L2 into their off-chain twin\n"
     "  out  move them back to the ordinary balance\n\n"
     "  --token ADDR     an ERC-20 token, by its address on L1 or L2; else ether\n"
-    "  --sender, --l1, --rpc, --contract  as for `tandem bridge`";
+    "  --sender, --l1, --rpc, --contract, --again  as for `tandem bridge`";
 
 /* Flags beyond the first COMMON_FLAGS are named in `flags`. */
 #define COMMON_FLAGS 6u
@@ -94,27 +95,29 @@ static const struct {
     const char *name, *usage, *flags;
     size_t words_min;
 } COMMANDS[] = {
-    [NODE_BRIDGE_DEPOSIT] = {"bridge deposit", USAGE, "--token --gas-limit --max-fee", 1},
+    [NODE_BRIDGE_DEPOSIT] = {"bridge deposit", USAGE, "--token --gas-limit --max-fee --again", 1},
     [NODE_BRIDGE_WITHDRAW] = {"bridge withdraw", WITHDRAW_USAGE,
-                              "--token --gas-limit --max-fee --force --fast --filler --fee", 1},
+                              "--token --gas-limit --max-fee --force --fast --filler --fee --again",
+                              1},
     [NODE_BRIDGE_CLAIM] = {"bridge claim", USAGE, "--token", 0},
     [NODE_BRIDGE_REFUND] = {"bridge refund", USAGE, "", 1},
     [NODE_BRIDGE_TRANSFER] = {"bridge transfer", TRANSFER_USAGE,
                               "--token --chain --message --valid-for --destination-rpc --fast "
-                              "--filler --fee --max-fee",
+                              "--filler --fee --max-fee --again",
                               1},
     [NODE_BRIDGE_DELIVER] = {"bridge deliver", DELIVER_USAGE, "--max-fee --destination-rpc", 1},
     [NODE_BRIDGE_EXPORT] = {"bridge export", LOCKBOX_USAGE, "--token --max-fee", 0},
-    [NODE_BRIDGE_WRAP] = {"bridge wrap", LOCKBOX_USAGE, "--token", 1},
-    [NODE_BRIDGE_UNWRAP] = {"bridge unwrap", LOCKBOX_USAGE, "--token", 1},
-    [NODE_BRIDGE_FORCE] = {"force", FORCE_USAGE, "--value --data --gas-limit --max-fee", 0},
-    [NODE_VOLITION_IN] = {"volition in", VOLITION_USAGE, "--token", 1},
-    [NODE_VOLITION_OUT] = {"volition out", VOLITION_USAGE, "--token", 1},
+    [NODE_BRIDGE_WRAP] = {"bridge wrap", LOCKBOX_USAGE, "--token --again", 1},
+    [NODE_BRIDGE_UNWRAP] = {"bridge unwrap", LOCKBOX_USAGE, "--token --again", 1},
+    [NODE_BRIDGE_FORCE] = {"force", FORCE_USAGE, "--value --data --gas-limit --max-fee --again", 0},
+    [NODE_VOLITION_IN] = {"volition in", VOLITION_USAGE, "--token --again", 1},
+    [NODE_VOLITION_OUT] = {"volition out", VOLITION_USAGE, "--token --again", 1},
 };
 
 static int dispatch(enum node_bridge_command command, FILE *out, FILE *err, int argc, char **argv)
 {
-    struct node_bridge_options o = {.argument = NULL};
+    struct node_bridge_options o = {.session.pays =
+                                        strstr(COMMANDS[command].flags, "--again") != NULL};
     struct node_cli_flag flags[] = {{"--l1", NULL, &o.session.l1},
                                     {"--rpc", NULL, &o.session.rpc},
                                     {"--sender", NULL, &o.session.sender},
@@ -133,7 +136,8 @@ static int dispatch(enum node_bridge_command command, FILE *out, FILE *err, int 
                                     {"--destination-rpc", NULL, &o.destination_rpc},
                                     {"--fast", &o.fast, NULL},
                                     {"--filler", NULL, &o.filler},
-                                    {"--fee", NULL, &o.fee}};
+                                    {"--fee", NULL, &o.fee},
+                                    {"--again", &o.session.again, NULL}};
     struct node_cli_spec spec = {.command = COMMANDS[command].name,
                                  .usage = COMMANDS[command].usage,
                                  .flags = flags,

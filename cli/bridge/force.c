@@ -6,6 +6,7 @@
 #include "cli/bridge/bridge_internal.h"
 #include "common/config/typed.h"
 #include "home/argument.h"
+#include "l1/calls/loss.h"
 
 #define NAME "request"
 
@@ -36,6 +37,8 @@ static bool check_transaction(struct l1_session *s, struct td_bytes raw)
             "that is no signed transaction of this chain: %s\nMake one with `cast mktx` "
             "or a wallet's eth_signTransaction",
             exec_tx_verdict_text(verdict));
+    if (node_loss_by_replay(&tx) && !s->development)
+        return session_fail(s, NODE_EXIT_CHECK_FAILED, NODE_LOSS_BY_REPLAY);
     return tx.is_create || bridge_check_call(s, &tx.to, !exec_u256_is_zero(&tx.value), tx.data);
 }
 

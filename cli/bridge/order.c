@@ -126,24 +126,45 @@ static bool simulate_ether(struct l1_session *s, const struct bridge_order *o)
     return good;
 }
 
-/* A token of L1 may bar a recipient.  The bridge holds enough of it for the trial. */
-static bool simulate_token(struct l1_session *s, const struct abi_order *order)
+static bool try_transfer(struct l1_session *s, const struct td_addr *token, struct td_addr from,
+                         struct td_addr to, struct td_wei amount, bool *reverted)
 {
     uint8_t transfer[L1_ABI_SELECTOR + 2u * L1_ABI_WORD], reason[L1_ABI_SELECTOR];
     const struct l1_rpc_call call = {
-        .from = s->contract, .to = order->token, .data = td_bytes_of(transfer, sizeof transfer)};
+        .from = from, .to = *token, .data = td_bytes_of(transfer, sizeof transfer)};
     struct l1_head head;
     struct td_writer w;
-    bool reverted;
     td_writer_init(&w, transfer, sizeof transfer);
-    abi_erc20_transfer(&w, order->recipient, order->amount);
+    abi_erc20_transfer(&w, to, amount);
     while (l1_rpc_head(s->l1, L1_LATEST, &head) != TD_OK ||
-           l1_rpc_try(s->l1, &call, &head, &reverted, reason) != TD_OK)
+           l1_rpc_try(s->l1, &call, &head, reverted, reason) != TD_OK)
         if (!session_retry(s, s->l1))
             return false;
-    return !reverted || session_fail(s, NODE_EXIT_CHECK_FAILED,
-                                     "the token refuses to pay the recipient on L1\nGive --to an "
-                                     "account that may hold it");
+    return true;
+}
+
+/* A token of L1 may bar a recipient, or the escrow.  The bridge holds enough of it for a trial. The
+ * escrow can only try to send nothing, which tells something if the bridge may do that. */
+static bool simulate_token(struct l1_session *s, const struct bridge_order *o)
+{
+    const struct abi_order *t = &o->terms;
+    const struct td_hash id = node_order_id(t);
+    const struct td_addr escrow = node_order_escrow(&o->advance, &id);
+    const struct td_wei nothing = {{0}};
+    bool bars_recipient, bars_entry, bars_exit, bars_nothing;
+    if (!try_transfer(s, &t->token, s->contract, t->recipient, t->amount, &bars_recipient) ||
+        !try_transfer(s, &t->token, s->contract, escrow, t->amount, &bars_entry) ||
+        !try_transfer(s, &t->token, escrow, t->recipient, nothing, &bars_exit) ||
+        !try_transfer(s, &t->token, s->contract, t->recipient, nothing, &bars_nothing))
+        return false;
+    if (bars_recipient)
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "the token refuses to pay the recipient on L1\nGive --to an "
+                            "account that may hold it");
+    return !(bars_entry || (bars_exit && !bars_nothing)) ||
+           session_fail(s, NODE_EXIT_CHECK_FAILED,
+                        "it would be lost: the token bars the escrow through which a fast "
+                        "withdrawal goes, so only a standard one arrives");
 }
 
 /* An account without code takes any ether, and a bridged token bars nobody. */
@@ -152,7 +173,7 @@ static bool simulate(struct l1_session *s, const struct bridge_order *o)
     uint8_t byte;
     size_t len;
     if (!td_addr_is_zero(&o->terms.token))
-        return !is_withdrawal(s, o) || simulate_token(s, &o->terms);
+        return !is_withdrawal(s, o) || simulate_token(s, o);
     return bridge_read_code(s, o->there, &o->terms.recipient, &byte, 1, &len) &&
            (len == 0 || simulate_ether(s, o));
 }
@@ -163,15 +184,20 @@ static bool need_orders(struct l1_session *s)
     return bridge_node_lists_orders(s, &listed) && (listed || bridge_fail_without_orders(s));
 }
 
+static void name_run(const struct l1_session *s, struct abi_order *terms)
+{
+    terms->source = s->chain_id;
+    terms->sender = s->account;
+    /* The run's name is random, and outlives an interruption. */
+    td_keccak256(&terms->salt, s->run, strlen(s->run));
+}
+
 bool bridge_order_prepare(struct l1_session *s, struct bridge_order *o)
 {
     char fee[BRIDGE_AMOUNT_BYTES], net[BRIDGE_AMOUNT_BYTES], whole[BRIDGE_AMOUNT_BYTES];
     const bool withdraws = is_withdrawal(s, o);
     struct l1_head source, destination;
-    o->terms.source = s->chain_id;
-    o->terms.sender = s->account;
-    /* The run's name is random, and outlives an interruption. */
-    td_keccak256(&o->terms.salt, s->run, strlen(s->run));
+    name_run(s, &o->terms);
     bool good = need_orders(s) &&
                 bridge_need_pinned(s, NODE_PINNED_ADVANCE, withdraws ? s->l2 : o->there,
                                    withdraws ? "L2" : "the destination") &&
@@ -199,17 +225,30 @@ bool bridge_order_prepare(struct l1_session *s, struct bridge_order *o)
 
 /* ---- afterwards */
 
-/* From the node, because an earlier run may have sent it with another fee or time. */
+/* Takes from the node's order what only an earlier run knew, its fee and its time.  In all else it
+ * must be this one, or another's fill would be reported. */
+static bool adopt(struct l1_session *s, struct bridge_order *o, const struct abi_order *shown)
+{
+    if (o->terms.fill_by == 0) {
+        name_run(s, &o->terms);
+        o->terms.fee = shown->fee;
+        o->terms.fill_by = shown->fill_by;
+    }
+    const struct td_hash own = node_order_id(&o->terms), id = node_order_id(shown);
+    return td_hash_eq(&own, &id);
+}
+
 static bool read_sent(struct l1_session *s, struct bridge_order *o, const struct td_hash *tx)
 {
     const char *method = is_withdrawal(s, o) ? "tandem_getWithdrawal" : "tandem_getTransfer";
     char hash[TD_HASH_TEXT_BYTES];
     uint64_t batch, index;
+    struct abi_order shown;
     json_t *item;
     td_hash_print(hash, tx);
     if (!need_orders(s) || !session_ask(s, &item, NULL, method, "[\"%s\"]", hash))
         return false;
-    const bool good = bridge_order_read(&o->terms, item) &&
+    const bool good = bridge_order_read(&shown, item) && adopt(s, o, &shown) &&
                       session_get_number(&batch, item, "batch") &&
                       session_get_number(&index, item, "index");
     json_decref(item);

@@ -77,7 +77,7 @@ static bool make_order(struct l1_session *s, struct bridge_order *o, struct l1_c
 {
     struct td_addr l2_token;
     struct td_writer w;
-    if (!bridge_l1_chain_id(s, &o->terms.destination) || !bridge_order_prepare(s, o))
+    if (!bridge_order_prepare(s, o))
         return false;
     td_writer_init(&w, s->calldata, sizeof s->calldata);
     abi_advance_withdraw(&w, o->terms);
@@ -99,7 +99,8 @@ static bool send_fast(struct l1_session *s, const struct withdrawal *x, bool sta
         .asset = &x->asset,
         .there = s->l1};
     struct session_step step = {.name = NAME, .on_l2 = true};
-    if (!bridge_find_pinned(s, NODE_PINNED_ADVANCE, &o.advance))
+    if (!bridge_find_pinned(s, NODE_PINNED_ADVANCE, &o.advance) ||
+        !bridge_l1_chain_id(s, &o.terms.destination))
         return false;
     step.call.to = o.advance;
     if (!(started || make_order(s, &o, &step.call)) || !session_send(s, &step))

@@ -1,7 +1,8 @@
 /* A command's transactions, over txmgr.h, whose outbox is held only while one is under way.
  *
  * HOME/bridge/HASH.run stands for an unfinished command, by the hash of its description.  It holds
- * a random name, with which the keys of the command's transactions begin. */
+ * a random name, with which the keys of the command's transactions begin.  A command is unfinished
+ * until its result is written, since whoever has seen none will run it again. */
 #define _POSIX_C_SOURCE 200809L
 #include <errno.h>
 #include <fcntl.h>
@@ -47,6 +48,27 @@ static bool new_run(struct l1_session *s)
                         strerror(made ? errno : cause));
 }
 
+/* Two processes would take one transaction for the effect of both. */
+static bool lock_run(struct l1_session *s)
+{
+    if (access(s->journal, F_OK) != 0 && errno == ENOENT && !new_run(s))
+        return false;
+    s->journal_lock = open(s->journal, O_RDONLY | O_CLOEXEC);
+    return flock(s->journal_lock, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK ||
+           session_fail(s, NODE_EXIT_RUNNING,
+                        "another process is running the same command\nWait until it has ended");
+}
+
+/* What the earlier run has signed stays in the outbox, and goes on by itself. */
+static bool replace_run(struct l1_session *s)
+{
+    if (unlink(s->journal) != 0)
+        return session_fail(s, NODE_EXIT_IO, "cannot remove %s: %s", s->journal, strerror(errno));
+    close(s->journal_lock);
+    s->journal_lock = -1;
+    return lock_run(s);
+}
+
 bool session_begin(struct l1_session *s, const char *format, ...)
 {
     char text[2u * SESSION_LINE_BYTES] = "", name[TD_HASH_TEXT_BYTES + 16u];
@@ -71,13 +93,8 @@ bool session_begin(struct l1_session *s, const char *format, ...)
         return false;
     snprintf(name, sizeof name, "bridge/%.32s.run", text + 2);
     node_cli_home_path(s->journal, s->cli, name);
-    if (access(s->journal, F_OK) != 0 && errno == ENOENT && !new_run(s))
+    if (!lock_run(s) || (s->o->again && !replace_run(s)))
         return false;
-    /* Two processes would take one transaction for the effect of both. */
-    s->journal_lock = open(s->journal, O_RDONLY | O_CLOEXEC);
-    if (flock(s->journal_lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
-        return session_fail(s, NODE_EXIT_RUNNING,
-                            "another process is running the same command\nWait until it has ended");
     uint8_t *kept = td_file_read(s->journal, RUN_LETTERS, &len);
     if (kept == NULL && errno != EFBIG)
         return session_fail(s, NODE_EXIT_IO, "%s cannot be read: %s", s->journal, strerror(errno));
@@ -93,9 +110,17 @@ bool session_begin(struct l1_session *s, const char *format, ...)
 
 void session_end(struct l1_session *s)
 {
-    if (s->run[0] != '\0' && unlink(s->journal) != 0 && errno != ENOENT)
+    s->ended = s->run[0] != '\0';
+}
+
+void session_close_journal(struct l1_session *s)
+{
+    if (s->ended && fflush(s->out) == 0 && !ferror(s->out) && unlink(s->journal) != 0 &&
+        errno != ENOENT)
         node_cli_warn(s->cli, s->err, "cannot remove %s: %s\nRemove it before repeating this",
                       s->journal, strerror(errno));
+    if (s->journal_lock >= 0)
+        close(s->journal_lock);
 }
 
 bool session_afford(struct l1_session *s, struct td_wei value, uint32_t slots)
@@ -146,6 +171,21 @@ static bool open_step(struct l1_session *s, struct l1_txmgr *m, char name[NAME_B
     return succeeded(s, m, l1_txmgr_open(m, &config));
 }
 
+/* A script may have meant a second payment, and must be able to tell that there was none. */
+static void report_resumed(struct l1_session *s, const char *name, const struct td_hash *tx)
+{
+    char shown[TD_HASH_TEXT_BYTES];
+    td_hash_print(shown, tx);
+    session_say(s, "%s: continuing an earlier run, which has sent it", name);
+    if (!s->o->pays)
+        return;
+    session_put_hash(s->result, "resumed", tx);
+    node_cli_warn(s->cli, s->err,
+                  "nothing new is sent: an earlier run has sent this as %s, and has not reported "
+                  "it\nTo pay once more, add --again",
+                  shown);
+}
+
 bool session_started(struct l1_session *s, const struct session_step *step, bool *started)
 {
     char name[NAME_BYTES];
@@ -163,7 +203,7 @@ bool session_started(struct l1_session *s, const struct session_step *step, bool
                       session_fail(s, NODE_EXIT_IO, "%s", l1_sender_why(m.sender));
     l1_txmgr_close(&m);
     if (*started)
-        session_say(s, "%s: continuing an earlier run, which has sent it", step->name);
+        report_resumed(s, step->name, &p.tx);
     return good;
 }
 
@@ -186,9 +226,12 @@ bool session_try(struct l1_session *s, struct session_step *step)
                   l1_txmgr_send(&m, name, what, &step->call,
                                 step->preparatory ? L1_STAGE_MINED : L1_STAGE_FINISHED, &p));
     l1_txmgr_close(&m);
-    /* After a fault of the disk the command may have had its effect, and must stay unfinished. */
-    if (!good && s->code != NODE_EXIT_IO && s->code != NODE_EXIT_CORRUPT &&
-        (p.stage == L1_STAGE_FINISHED || p.too_large))
+    /* After a fault of the disk, or without a receipt, the command may have had its effect, and
+     * must stay unfinished. */
+    if (!good && p.outcome == L1_UNKNOWN && s->o->pays)
+        node_cli_warn(s->cli, s->err, "if it has not happened, add --again to send a new one");
+    else if (!good && s->code != NODE_EXIT_IO && s->code != NODE_EXIT_CORRUPT &&
+             (p.stage == L1_STAGE_FINISHED || p.too_large))
         session_end(s);
     step->refused = p.stage == L1_STAGE_REFUSED;
     memcpy(step->reason, p.reason, sizeof step->reason);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cli/session/session.h"
+#include "common/http/client.h"
 #include "common/keys/keystore.h"
 #include "home/argument.h"
 #include "home/home.h"
@@ -205,7 +206,8 @@ bool session_load_key(struct l1_session *s)
     return true;
 }
 
-/* By --contract, else by the home's genesis, else by the L2 node.  *l1_chain_id 0: not known. */
+/* By --contract, else by the home's genesis, else by an L2 node on this machine: any other could
+ * name a contract that keeps what it gets.  *l1_chain_id 0: not known. */
 static bool find_chain(struct l1_session *s, uint64_t *l1_chain_id)
 {
     char path[NODE_PATH_BYTES];
@@ -219,10 +221,16 @@ static bool find_chain(struct l1_session *s, uint64_t *l1_chain_id)
         if (s->code == NODE_EXIT_OK) {
             s->chain = g->contract;
             s->chain_id = g->chain_id;
+            s->development = g->development;
             *l1_chain_id = g->l1_chain_id;
             node_genesis_free(g);
         }
         free(g);
+    } else if (s->o->rpc != NULL && !node_http_is_loopback(s->o->rpc)) {
+        return session_fail(s, NODE_EXIT_USAGE,
+                            "a remote node is not trusted to name the chain's contract\nAdd "
+                            "--contract ADDRESS, as the chain's founders publish it, or use a "
+                            "home with its genesis");
     } else if (!node_contract(s, &s->chain, l1_chain_id)) {
         return session_fail(
             s, NODE_EXIT_UNAVAILABLE,
@@ -305,8 +313,7 @@ int session_run(bool (*run)(struct l1_session *s), bool with_key,
     }
     const int code = s->code;
     td_secp_key_reset(&s->secret);
-    if (s->journal_lock >= 0)
-        close(s->journal_lock);
+    session_close_journal(s);
     json_decref(s->result);
     l1_rpc_free(s->l1);
     l1_rpc_free(s->l2);

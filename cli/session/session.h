@@ -21,7 +21,8 @@
 /* As typed; NULL where left out.  A command may make this the first member of its own options. */
 struct session_options {
     const char *l1, *rpc, *contract, *sender;
-    bool no_wait;
+    bool no_wait, again;
+    bool pays; /* never typed: a repeat would pay once more, so the command has --again */
     struct l1_unsigned cold; /* as the flags fill it */
 };
 
@@ -34,6 +35,7 @@ struct l1_session {
 
     struct l1_rpc *l1, *l2;
     uint64_t chain_id;
+    bool development; /* by the home's genesis */
     struct td_addr chain;
     struct td_addr contract; /* the bridge; zero where session_need_contract fails */
     struct td_secp_key secret;
@@ -43,6 +45,7 @@ struct l1_session {
     char journal[NODE_PATH_BYTES]; /* the file that holds `run` while the command is unfinished */
     char run[17];                  /* names this command's transactions in the outbox */
     int journal_lock;              /* a descriptor of `journal`; -1: none */
+    bool ended;                    /* `journal` goes once the result has been written */
     struct l1_waiting waiting;
 
     uint8_t calldata[SESSION_CALLDATA_BYTES]; /* of the transaction being sent */
@@ -113,12 +116,14 @@ struct session_step {
     uint64_t block;
 };
 
-/* Continue the unfinished command that has this description, or begin one.  It fails while another
- * process runs that command. */
+/* Continue the unfinished command that has this description, or begin one, as --again always does.
+ * It fails while another process runs that command. */
 __attribute__((format(printf, 2, 3))) bool session_begin(struct l1_session *s, const char *format,
                                                          ...);
-/* Nothing is left to continue. */
+/* Nothing is left to continue, once the result has been reported. */
 void session_end(struct l1_session *s);
+/* Releases the journal, after the last output. */
+void session_close_journal(struct l1_session *s);
 /* Before several steps on L1: whether the account has `value`, and the gas for as much work as
  * filling `slots` storage slots at the present price.  True also if L1 does not say. */
 bool session_afford(struct l1_session *s, struct td_wei value, uint32_t slots);

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -23,8 +24,12 @@ static const char *text_of(const json_t *object, const char *key)
     return json_string_value(json_object_get(object, key));
 }
 
+/* Reading a pipe or a terminal might never end. */
 static bool is_own_batch(const char *path)
 {
+    struct stat st;
+    if (stat(path, &st) != 0 || !S_ISREG(st.st_mode))
+        return false;
     json_t *batch = node_json_load_file(path, 0, NULL);
     const char *name = text_of(json_object_get(batch, "meta"), "name");
     const bool is_own = name != NULL && strncmp(name, NAME_PREFIX, strlen(NAME_PREFIX)) == 0;

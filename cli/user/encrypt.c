@@ -9,10 +9,12 @@
 #include "base/core/hex.h"
 #include "chain/envelope/enclose.h"
 #include "common/exit_codes.h"
+#include "common/http/client.h"
 #include "common/json/json.h"
 #include "common/keys/keystore.h"
 #include "home/argument.h"
 #include "home/l1_client.h"
+#include "l1/calls/loss.h"
 #include "settlement/client/any_method.h"
 
 static const char USAGE[] =
@@ -23,7 +25,7 @@ static const char USAGE[] =
     "With - for the transaction it is read from standard input, hidden from `ps`.\n\n"
     "  --sender FILE    keystore or hex key of the account that pays for the envelope in public\n"
     "  --rpc URL        a node of L2\n"
-    "  --keys HASH      refuse any other key list; else the node is trusted to name the right one\n"
+    "  --keys HASH      refuse any other key list; only a node on loopback is trusted without it\n"
     "  --last-height N  the last block that may include the envelope; else the node's suggestion";
 
 struct encrypting {
@@ -147,6 +149,8 @@ static int enclose(struct encrypting *e, FILE *out, const struct td_secp *secp, 
         return node_cli_fail(&e->cli, e->err, NODE_EXIT_USAGE,
                              "that is no valid transaction of this chain: %s",
                              exec_tx_verdict_text(v));
+    if (node_loss_by_replay(&tx))
+        return node_cli_fail(&e->cli, e->err, NODE_EXIT_CHECK_FAILED, NODE_LOSS_BY_REPLAY);
     if (td_addr_eq(&tx.sender, &e->payer) && tx.nonce != e->nonce + 1u)
         return node_cli_fail(&e->cli, e->err, NODE_EXIT_CHECK_FAILED,
                              "the envelope takes nonce %" PRIu64
@@ -185,6 +189,11 @@ static int run(struct encrypting *e, FILE *out, const struct td_secp *secp)
     uint64_t last_height = 0;
     if (e->sender == NULL || e->url == NULL)
         return node_cli_fail(&e->cli, e->err, NODE_EXIT_USAGE, "--sender and --rpc are required");
+    if (e->keys == NULL && !node_http_is_loopback(e->url))
+        return node_cli_fail(
+            &e->cli, e->err, NODE_EXIT_USAGE,
+            "a remote node could name keys of its own, and read the transaction\n"
+            "Add --keys HASH, from tandem_getEnvelopeKeys of a node that you trust");
     if (e->last_height != NULL && !node_cli_number(&last_height, e->last_height, 1, UINT64_MAX))
         return node_cli_fail(&e->cli, e->err, NODE_EXIT_USAGE,
                              "--last-height takes a block's number");

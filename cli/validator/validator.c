@@ -210,6 +210,7 @@ static const char USAGE[] =
     "  " L1_UNSIGNED_USAGE "  join, exit: write the calls of that owner, and send none\n"
     "  --replace ADDR  join, where all places are taken: a validator with less stake\n"
     "  --at-once       join in one step, even if that turns encryption off for an epoch\n"
+    "  --again         join: the payment that --unsigned wrote last will never be sent\n"
     "  --registry ADDR join: a successor that waits; exit: only the registry that was replaced\n"
     "  --l1 URL        a node of L1; else [l1] endpoints\n\n"
     "Interrupted, each goes on when it is run again.\n"
@@ -225,7 +226,7 @@ static const struct {
     {"list", "validator list", validator_list, "", 0},
     {"report", "validator report", validator_report, "--days", 1},
     {"join", "validator join", validator_join,
-     "--sender --registry --unsigned --from --stake --replace --at-once", 0},
+     "--sender --registry --unsigned --from --stake --replace --at-once --again", 0},
     {"exit", "validator exit", validator_exit, "--sender --registry --unsigned --from", 0},
     {"slash", "validator slash", validator_slash, "--sender", 0},
     {"evict", "validator evict", validator_evict, "--sender --send --out", NODE_CLI_WORDS_MAX},
@@ -256,6 +257,7 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
         {.name = "--stake", .value = &v->stake},
         {.name = "--replace", .value = &v->replace},
         {.name = "--at-once", .seen = &v->at_once},
+        {.name = "--again", .seen = &v->again},
     };
     struct node_cli_spec spec = {.command = COMMANDS[which].command,
                                  .usage = USAGE,

@@ -18,7 +18,7 @@
 struct validator_command {
     struct l1_command l1; /* options, streams, genesis, L1's nodes */
     const char *stake, *replace, *out_file, *days;
-    bool send, yes, discard, force, at_once;
+    bool send, yes, discard, force, at_once, again;
     char refusal_text[L1_REVERT_TEXT_BYTES]; /* of the last refusal, with what to do */
     struct node_key_file key;
     struct node_stakes stakes;

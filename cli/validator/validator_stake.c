@@ -1,10 +1,13 @@
 #define _POSIX_C_SOURCE 200809L
+#include <errno.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/core/hex.h"
+#include "base/host/file.h"
 #include "cli/validator/validator_internal.h"
 #include "common/exit_codes.h"
 #include "home/argument.h"
@@ -287,6 +290,51 @@ static int use_successor(struct validator_command *v, bool *waiting)
         v, err == TD_OK ? node_stakes_get_in(&v->stakes, &v->own, &registry, &v->key.addr) : err);
 }
 
+/* The registry takes `stake` any number of times, and L1 does not show what waits in a Safe.  So
+ * the file at `path` holds the total that the last written call leads to. */
+static int check_none_waits(struct validator_command *v, const char *path)
+{
+    char shown[NODE_AMOUNT_TEXT_BYTES];
+    struct td_wei total;
+    size_t len;
+    if (td_file_is_missing(path) || (v->again && unlink(path) == 0))
+        return NODE_EXIT_OK;
+    char *text = (char *)td_file_read(path, NODE_AMOUNT_TEXT_BYTES, &len);
+    const bool good = text != NULL && node_amount_parse(&total, text) == NULL;
+    free(text);
+    if (!good)
+        return VALIDATOR_FAIL(v, NODE_EXIT_CORRUPT, "%s cannot be read", path);
+    if (td_wei_cmp(&v->own.amount, &total) >= 0)
+        return NODE_EXIT_OK;
+    return VALIDATOR_FAIL(
+        v, NODE_EXIT_CHECK_FAILED,
+        "an earlier run has written a call that raises the stake to %s, and L1 "
+        "does not have it yet\nWait for it; if it will never be sent, add --again",
+        node_amount_print(shown, &total));
+}
+
+static int add_stake(struct validator_command *v, const char **refusal, struct td_wei total,
+                     struct td_wei more)
+{
+    const struct node_cli *cli = &v->l1.prover.cli;
+    char key[TD_ADDR_TEXT_BYTES], registry[TD_ADDR_TEXT_BYTES], name[128], path[NODE_PATH_BYTES];
+    char text[NODE_AMOUNT_TEXT_BYTES];
+    td_addr_print(key, &v->key.addr);
+    td_addr_print(registry, &v->own.present.registry);
+    snprintf(name, sizeof name, "l1/%s-%s.unsigned", key, registry);
+    node_cli_home_path(path, cli, "l1");
+    int code = node_home_folder(cli, v->l1.prover.err, path, NULL);
+    node_cli_home_path(path, cli, name);
+    if (code == NODE_EXIT_OK)
+        code = check_none_waits(v, path);
+    if (code == NODE_EXIT_OK)
+        code = send_own(v, refusal, &v->own.present.registry, "stake", abi_registry_stake, more);
+    const struct td_bytes content = td_bytes_of_text(node_amount_print(text, &total));
+    if (code == VALIDATOR_NOTED && td_file_replace(path, 0600, &content, 1) != 0)
+        return VALIDATOR_FAIL(v, NODE_EXIT_IO, "cannot write %s: %s", path, strerror(errno));
+    return code;
+}
+
 /* Whether a key that has left may return is for the registry to say. */
 int validator_raise_stake(struct validator_command *v, const char **refusal, struct td_wei total,
                           const struct td_addr *weaker)
@@ -298,17 +346,15 @@ int validator_raise_stake(struct validator_command *v, const char **refusal, str
         more = td_wei_of_u64(0);
     if (active && td_wei_is_zero(&more))
         return NODE_EXIT_OK;
-    /* The registry takes a gift from anybody, but --from says whose the stake is meant to be. */
-    if (active && v->l1.cold.file != NULL && !td_addr_eq(&v->own.owner, &v->l1.cold.account)) {
+    const int code = validator_check_funds(v, &more);
+    if (code != NODE_EXIT_OK)
+        return code;
+    /* The registry takes a gift from anybody, which then belongs to the owner. */
+    if (active && !td_addr_eq(&v->own.owner, &v->account)) {
         *refusal = "Unauthorized";
         return NODE_EXIT_OK;
     }
-    int code = validator_check_funds(v, &more);
-    if (code == NODE_EXIT_OK)
-        code = active ? send_own(v, refusal, &v->own.present.registry, "stake", abi_registry_stake,
-                                 more)
-                      : send_register(v, refusal, more, weaker);
-    return code;
+    return active ? add_stake(v, refusal, total, more) : send_register(v, refusal, more, weaker);
 }
 
 int validator_join(struct validator_command *v)

@@ -119,7 +119,7 @@ static char *part_of(const char *url, CURLUPart which)
     return part;
 }
 
-static bool is_loopback(const char *url)
+bool node_http_is_loopback(const char *url)
 {
     char *host = part_of(url, CURLUPART_HOST);
     uint8_t v4[4];
@@ -155,7 +155,7 @@ static CURLcode set_policy(const struct node_http_client *c)
     CURLcode code = curl_easy_setopt(c->curl, CURLOPT_PROTOCOLS_STR, "http,https");
     code |= curl_easy_setopt(c->curl, CURLOPT_NOSIGNAL, 1L);
     code |= curl_easy_setopt(c->curl, CURLOPT_USERAGENT, "tandem");
-    if (c->url == NULL || is_loopback(c->url))
+    if (c->url == NULL || node_http_is_loopback(c->url))
         code |= curl_easy_setopt(c->curl, CURLOPT_PROXY, "");
     if (authorities != NULL)
         code |= curl_easy_setopt(c->curl, CURLOPT_CAINFO, authorities);

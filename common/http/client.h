@@ -74,6 +74,9 @@ TD_MUST_CHECK enum td_error node_http_post(struct node_http_client *c, struct td
  * the plain services of a private network or of this machine. */
 bool node_http_may_follow(const struct node_http_client *c, const char *url);
 
+/* Whether the URL's host is localhost or a loopback address.  No name is resolved. */
+bool node_http_is_loopback(const char *url);
+
 /* Counts a failure and sets c->resume_ms, `wait_s` seconds ahead at least. */
 void node_http_back_off(struct node_http_client *c, int64_t wait_s);
 

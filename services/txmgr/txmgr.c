@@ -353,8 +353,8 @@ int l1_txmgr_send(struct l1_txmgr *m, const char *name, const char *what,
             break;
         if (end->outcome == L1_UNKNOWN)
             return fail(m, NODE_EXIT_UNAVAILABLE,
-                        "%s has no receipt of %s\nSee whether it has happened before running this "
-                        "again, which would send a new one",
+                        "%s has no receipt of %s\nSee whether it has happened before you send "
+                        "a new one",
                         layer(m), what);
         if (premature && m->state.nonces == 0 && l1_sender_resubmit(m->sender) != TD_OK)
             return fail_io(m, TD_E_IO, l1_sender_why(m->sender));

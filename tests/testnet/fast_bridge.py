@@ -257,6 +257,9 @@ class Walk(unittest.TestCase):
         self.refuses("lists no orders", *withdrawal, *fast, rpc=self.node_without_orders())
         with self.code_on_l1(self.mirror, REVERTS):
             self.refuses("the token refuses", "withdraw", "1", "--token", self.mirror, "--fast", "--fee", "0")
+        with self.code_on_l1(self.mirror, f"0x3373{a.bridge[2:]}14601d575f5ffd5b00"):  # only the bridge may call
+            self.refuses("bars the escrow", "withdraw", "1", "--token", self.mirror, "--fast", "--fee", "0",
+                         "--no-wait")
         passed("bad flags, offers, recipients and code are refused, and nothing is sent")
 
     def filled(self):
@@ -287,6 +290,10 @@ class Walk(unittest.TestCase):
         self.fill(a.l1, order)
         self.assertEqual([command.result()[name] for name in ("status", "fee")], ["filled", str(201 * 10**14)])
         self.assertNotIn("bridge claim", command.text())
+        liar = self.node_that_says("tandem_getWithdrawal", a.l2("tandem_getWithdrawal", self.filled_withdrawal))
+        command = a.start("bridge", "withdraw", "1ether", "--fast", "--fee", "1gwei", "--to", stranger(0xa9),
+                          *user.flags(), "--rpc", liar)
+        self.assertIn("makes no sense", command.result(69)["error"], "another order's fill does not count")
         passed("the best offer is taken, and an interrupted command follows the same order to its fill")
 
     def unfilled(self):
@@ -320,6 +327,9 @@ class Walk(unittest.TestCase):
         self.assertEqual(amounts(said), [9799 * 10**14, 201 * 10**14, 9799 * 10**14])
         old_node = self.node_without_orders()
         self.refuses("lists no orders", "claim", self.plain, rpc=old_node)
+        for lie in {"amount": hex(50 * ETHER)}, {"to": heir}, {"type": "token", "token": a.token}:
+            liar = self.node_that_says("tandem_getWithdrawal", a.l2("tandem_getWithdrawal", self.standard) | lie)
+            self.refuses("makes no sense", "claim", self.standard, code=69, rpc=liar)
         self.assertEqual(self.other.run("bridge", "claim", self.plain, "--to", heir, code=1)["revert"],
                          "NotTheRecipient")
         self.assertEqual(claim(self.other, self.plain), [2 * ETHER])
