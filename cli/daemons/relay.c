@@ -9,6 +9,7 @@ static const char USAGE[] =
     "delivers them.  It may be stopped at any time.\n\n"
     "  --sender FILE    keystore or hex key; it pays on L1 and on every chain\n"
     "  --l1 URL         a node of L1; else [l1] endpoints\n"
+    "  --contract ADDR  one of the chains on L1, if a node is remote; else that of the home\n"
     "  --tokens LIST    only these: `ether` and L1 addresses, with commas; else all\n"
     "  --max-gas N      the most that a delivery may need (2000000)\n"
     "  --max-fee AMOUNT the most that a request may cost (0.05ether)\n"
@@ -20,11 +21,15 @@ static const char USAGE[] =
 int node_relay_cli_run(FILE *out, FILE *err, int argc, char **argv)
 {
     struct node_relayer_options o = {.l1 = NULL};
-    const struct node_cli_flag flags[] = {
-        {"--l1", NULL, &o.l1},           {"--sender", NULL, &o.sender},
-        {"--tokens", NULL, &o.tokens},   {"--max-gas", NULL, &o.max_gas},
-        {"--max-fee", NULL, &o.max_fee}, {"--listen", NULL, &o.listen},
-        {"--gather", NULL, &o.gather},   {"--once", &o.once, NULL}};
+    const struct node_cli_flag flags[] = {{"--l1", NULL, &o.l1},
+                                          {"--sender", NULL, &o.sender},
+                                          {"--tokens", NULL, &o.tokens},
+                                          {"--max-gas", NULL, &o.max_gas},
+                                          {"--max-fee", NULL, &o.max_fee},
+                                          {"--listen", NULL, &o.listen},
+                                          {"--gather", NULL, &o.gather},
+                                          {"--once", &o.once, NULL},
+                                          {"--contract", NULL, &o.contract}};
     const struct node_cli_spec spec = {.command = "relay",
                                        .usage = USAGE,
                                        .flags = flags,

@@ -129,7 +129,7 @@ static int configure(struct filler *f, const struct node_filler_options *o)
     if (code == NODE_EXIT_OK)
         code = read_accepted(f, o->accept_operations);
     if (code == NODE_EXIT_OK)
-        code = multichain_configure(&f->base, o->l1, o->sender);
+        code = multichain_configure(&f->base, o->l1, o->sender, o->contract);
     if (code == NODE_EXIT_OK)
         code = filler_offers_load(&f->offers, cli, f->base.err, o->offers);
     if (code == NODE_EXIT_OK)

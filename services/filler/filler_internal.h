@@ -113,6 +113,8 @@ struct filler_route {
     struct filler_room room;
     bool missed;           /* an order has left the queue only because a layer did not answer */
     uint64_t missed_block; /* from which the source has all such orders */
+    struct td_wei lacked;  /* the least amount that was declined for want of room; 0: none */
+    uint64_t lacked_block; /* from which the source has all such orders */
 };
 
 struct filler {

@@ -20,8 +20,6 @@
 #define PERCENT_DECIMALS 4u /* a millionth */
 /* Until L1 has told a token's decimals, its amounts are checked with more than tokens have. */
 #define TRIAL_DECIMALS 36u
-/* Without max_gas_price.  An order of ether is judged by what its gas costs instead. */
-#define TOKEN_GAS_PRICE UINT64_C(10000000000)
 #define WEI_PER_GWEI UINT64_C(1000000000)
 /* Twice the 5,000 gwei at which the filler stops on a chain anyway. */
 #define PLAUSIBLE_GWEI_MAX 10000u
@@ -157,7 +155,9 @@ static int read_offer(const struct reader *r, struct filler_offer_entry *out,
                                  parse_chain(&o->destination, v[DESTINATION].text, true),
                              [TOKEN] = parse_token(&o->token, v[TOKEN].text),
                              [RATE] = parse_rate(&o->rate_ppm, v[RATE].text)};
-    o->max_gas_price = td_addr_is_zero(&o->token) ? UINT64_MAX : TOKEN_GAS_PRICE;
+    /* An order of ether is judged by what its gas costs.  Only the operator knows what a token's
+     * fee buys, so until then its offer is stopped, and its fills are still collected. */
+    o->max_gas_price = td_addr_is_zero(&o->token) ? UINT64_MAX : 0;
     if (v[MAX_GAS_PRICE].line != 0)
         why[MAX_GAS_PRICE] = parse_gas_price(&o->max_gas_price, v[MAX_GAS_PRICE].text);
     for (enum key key = SOURCE; key < KEYS; key++)
@@ -272,6 +272,13 @@ bool filler_offer_doubt(char out[FILLER_DOUBT_BYTES], const struct filler_offers
     char as_wei[TD_GWEI_TEXT_BYTES];
     const struct filler_amount_text *price = &offers->list[index].max_gas_price;
     const uint64_t gwei = offers->list[index].terms.max_gas_price / WEI_PER_GWEI;
+    if (offers->list[index].terms.max_gas_price == 0) {
+        (void)snprintf(out, FILLER_DOUBT_BYTES,
+                       "%.200s:%" PRIu32 ": this offer of a token is stopped until it has a "
+                       "max_gas_price, at which its flat fee buys the gas of a fill",
+                       offers->path, offers->list[index].line);
+        return true;
+    }
     if (price->line == 0 || strpbrk(price->text, "wW") != NULL || gwei <= PLAUSIBLE_GWEI_MAX)
         return false;
     (void)snprintf(out, FILLER_DOUBT_BYTES,

@@ -7,7 +7,7 @@
  *     flat_fee = "0.0001ether"
  *     rate = "0.05%"
  *     limit = "100ether"
- *     max_gas_price = "5gwei"      # optional
+ *     max_gas_price = "5gwei"      # optional for ether
  *
  * Functions that return int return an exit code, and have printed a failure with its line. */
 #pragma once
@@ -44,7 +44,7 @@ int filler_offer_scale(struct filler_offers *offers, const struct node_cli *cli,
                        uint32_t index, uint32_t decimals, const char *symbol);
 #define FILLER_DOUBT_BYTES 480u
 /* Returns whether the offer with this index has a number that is valid but was probably meant in
- * another unit.  `out` then names its place and both readings. */
+ * another unit, or is stopped for lack of one.  `out` then names its place and what is wrong. */
 bool filler_offer_doubt(char out[FILLER_DOUBT_BYTES], const struct filler_offers *offers,
                         uint32_t index);
 /* Gives the offers to "l1" that chain id, which may show that two of them are for one route. */

@@ -103,7 +103,16 @@ static bool read_page(struct filler_worker *w, uint32_t blocks)
     return true;
 }
 
-/* Goes back to the orders that this source's offers have missed, once those offers run again. */
+/* With the lock held. */
+static void note_missed(struct filler_route *route, uint64_t block)
+{
+    if (!route->missed || block < route->missed_block)
+        route->missed_block = block;
+    route->missed = true;
+}
+
+/* Goes back to the orders that this source's offers have missed, once those offers run again or
+ * have room for one. */
 static void return_to_missed(struct filler_worker *w)
 {
     struct filler *f = w->f;
@@ -111,6 +120,11 @@ static void return_to_missed(struct filler_worker *w)
     for (uint32_t i = 0; i < f->offers.count; i++) {
         struct filler_route *route = &f->routes[i];
         const struct filler_offer *terms = &f->offers.list[i].terms;
+        if (!td_wei_is_zero(&route->lacked) &&
+            td_wei_cmp(&route->lacked, &route->room.available) <= 0) {
+            route->lacked = td_wei_of_u64(0);
+            note_missed(route, route->lacked_block);
+        }
         if (!route->missed || terms->source != w->id || filler_offer_stop(f, terms) != FILLER_RUNS)
             continue;
         route->missed = false;
@@ -161,6 +175,22 @@ static bool is_lost(struct filler_worker *w, const struct abi_order *order,
     return true;
 }
 
+/* The room is published with it, since an older one would send the source back at once. */
+static void note_lack(struct filler *f, const struct filler_waiting *order,
+                      const struct filler_room *room)
+{
+    struct filler_route *route = &f->routes[order->offer];
+    const struct td_wei *amount = &order->candidate.order.amount;
+    pthread_mutex_lock(&f->lock);
+    const bool first = td_wei_is_zero(&route->lacked);
+    if (first || order->block < route->lacked_block)
+        route->lacked_block = order->block;
+    if (first || td_wei_cmp(amount, &route->lacked) < 0)
+        route->lacked = *amount;
+    route->room = *room;
+    pthread_mutex_unlock(&f->lock);
+}
+
 /* A stored fill of the same order is replaced by this one, and must not count against it. */
 static enum filler_verdict check_amount(struct filler_worker *w, const struct filler_waiting *next,
                                         uint32_t index)
@@ -173,7 +203,10 @@ static enum filler_verdict check_amount(struct filler_worker *w, const struct fi
                        w->fills, w->count);
     if (stored != NULL)
         stored->released = false;
-    return filler_check_amount(&room, &next->candidate.order.amount);
+    const enum filler_verdict verdict = filler_check_amount(&room, &next->candidate.order.amount);
+    if (verdict != FILLER_ACCEPTED)
+        note_lack(w->f, next, &room);
+    return verdict;
 }
 
 /* The gas limit also bounds the time that a recipient can make the endpoint spend. */
@@ -308,15 +341,6 @@ static bool consider(struct filler_worker *w, const struct filler_waiting *next)
     return verdict != FILLER_STOPPED;
 }
 
-/* With the lock held. */
-static void note_missed(struct filler *f, const struct filler_waiting *order)
-{
-    struct filler_route *route = &f->routes[order->offer];
-    if (!route->missed || order->block < route->missed_block)
-        route->missed_block = order->block;
-    route->missed = true;
-}
-
 /* It goes to the end, so that an order that keeps failing holds up no other. */
 static void requeue(struct filler_worker *w, struct filler_waiting next)
 {
@@ -325,7 +349,7 @@ static void requeue(struct filler_worker *w, struct filler_waiting next)
     if (w->queued < FILLER_QUEUE_MAX)
         w->queue[w->queued++] = next;
     else
-        note_missed(w->f, &next);
+        note_missed(&w->f->routes[next.offer], next.block);
     pthread_mutex_unlock(&w->f->lock);
 }
 
@@ -355,7 +379,7 @@ static bool dequeue(struct filler_worker *w, bool can_send, struct filler_waitin
         w->queue[i].met_error = out->met_error || waits;
         found = expired || (*stop == FILLER_RUNS ? can_send : !waits);
         if (expired && w->queue[i].met_error && (waits || *stop == FILLER_RUNS))
-            note_missed(w->f, out);
+            note_missed(&w->f->routes[out->offer], out->block);
         if (found)
             memmove(&w->queue[i], &w->queue[i + 1u], (--w->queued - i) * sizeof *out);
     }

@@ -4,10 +4,14 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "base/host/file.h"
+#include "common/http/client.h"
 #include "common/keys/keystore.h"
+#include "home/argument.h"
 #include "home/home.h"
 #include "home/log.h"
 #include "home/notify.h"
@@ -43,7 +47,38 @@ int multichain_connect(const struct multichain *m, struct layer *at, uint32_t in
                : FAIL(m, NODE_EXIT_USAGE, "%s: %s", at->name, why);
 }
 
-int multichain_configure(struct multichain *m, const char *l1, const char *sender)
+/* A remote node could name a contract of its own, and with it a bridge that keeps what it gets. */
+static int find_known(struct multichain *m, const char *contract)
+{
+    char path[NODE_PATH_BYTES];
+    uint32_t local = 0;
+    if (contract != NULL)
+        return node_cli_address(m->cli, m->err, "--contract", contract, &m->known);
+    while (local < m->count && node_http_is_loopback(m->cli->words[local]))
+        local++;
+    if (local == m->count)
+        return NODE_EXIT_OK;
+    node_cli_home_path(path, m->cli, "genesis.json");
+    int code = NODE_EXIT_OK;
+    if (!td_file_is_missing(path)) {
+        struct node_genesis *g = malloc(sizeof *g);
+        code = g == NULL ? NODE_EXIT_INTERNAL : node_home_genesis(m->cli, m->err, g);
+        if (code == NODE_EXIT_OK) {
+            m->known = g->contract;
+            node_genesis_free(g);
+        }
+        free(g);
+    }
+    return code != NODE_EXIT_OK || !td_addr_is_zero(&m->known)
+               ? code
+               : FAIL(
+                     m, NODE_EXIT_USAGE,
+                     "a remote node is not trusted to name the chain's contract\nAdd --contract "
+                     "ADDRESS, as the chain's founders publish it, or use a home with its genesis");
+}
+
+int multichain_configure(struct multichain *m, const char *l1, const char *sender,
+                         const char *contract)
 {
     char folder[NODE_PATH_BYTES];
     int code = NODE_EXIT_OK;
@@ -57,6 +92,8 @@ int multichain_configure(struct multichain *m, const char *l1, const char *sende
     if (code == NODE_EXIT_OK && sender == NULL)
         return FAIL(m, NODE_EXIT_USAGE,
                     "no account is named\nAdd --sender FILE, a keystore or a hex key");
+    if (code == NODE_EXIT_OK)
+        code = find_known(m, contract);
     if (code == NODE_EXIT_OK)
         code = node_l1_secret(m->cli, m->err, sender, &m->secret);
     if (code == NODE_EXIT_OK)
@@ -105,6 +142,15 @@ int multichain_open(const struct multichain *m, struct layer *at)
                : FAIL(m, code, "%s", at->txmgr.error);
 }
 
+static bool is_behind_known_bridge(struct multichain *m, const struct td_addr *contract,
+                                   uint64_t id)
+{
+    struct td_addr hub, enrolled;
+    return layer_read(&m->l1, &m->known, abi_chain_message_hub(&hub)) &&
+           layer_read(&m->l1, &hub, abi_message_hub_chains(id, &enrolled)) &&
+           td_addr_eq(&enrolled, contract);
+}
+
 /* False: not known yet. */
 static bool ask_identity(struct multichain *m, struct layer *chain, struct td_addr *bridge,
                          uint64_t *id)
@@ -125,7 +171,8 @@ static bool ask_identity(struct multichain *m, struct layer *chain, struct td_ad
     if (!layer_read(&m->l1, &chain->contract, abi_chain_bridge(bridge)) ||
         !layer_read(&m->l1, &chain->contract, abi_chain_chain_id(id)) || *id == 0)
         return layer_fail(chain, "its chain is not started on this L1, or not upgraded");
-    return true;
+    return td_addr_is_zero(&m->known) || is_behind_known_bridge(m, &chain->contract, *id) ||
+           layer_fail(chain, "the contract that the node names is not behind the known bridge");
 }
 
 int multichain_identify(struct multichain *m, struct layer *chain)

@@ -31,6 +31,7 @@ struct multichain {
     struct td_addr account;
 
     struct layer l1;
+    struct td_addr known; /* a chain's contract on L1; zero: all nodes are trusted to name theirs */
     struct td_addr bridge, l2_bridge; /* zero until a chain is identified */
     uint32_t count;
     struct layer *chains[MULTICHAIN_CHAINS_MAX];
@@ -39,9 +40,10 @@ struct multichain {
 /* Borrows all arguments.  `cli` is loaded, and the log goes to `err`. */
 void multichain_init(struct multichain *m, const struct multichain_kind *kind,
                      const struct node_cli *cli, FILE *err);
-/* Prepares the connections, reads the key and makes the daemon's folder.  `l1` and `sender` are the
- * values of --l1 and --sender, or NULL.  No request is made. */
-int multichain_configure(struct multichain *m, const char *l1, const char *sender);
+/* Prepares the connections, reads the key and makes the daemon's folder.  `l1`, `sender` and
+ * `contract` are the values of those flags, or NULL.  No request is made. */
+int multichain_configure(struct multichain *m, const char *l1, const char *sender,
+                         const char *contract);
 /* Closes all layers and wipes the key. */
 void multichain_reset(struct multichain *m);
 

@@ -68,7 +68,7 @@ static int configure(struct relayer *r, const struct node_relayer_options *o)
     if (code == NODE_EXIT_OK)
         code = read_tokens(r, o->tokens);
     if (code == NODE_EXIT_OK)
-        code = multichain_configure(&r->base, o->l1, o->sender);
+        code = multichain_configure(&r->base, o->l1, o->sender, o->contract);
     const struct multichain_pages pages = {.ctx = r, .metrics = relayer_put_metrics};
     return code == NODE_EXIT_OK && o->listen != NULL
                ? multichain_ops_start(&r->ops, &r->base, o->listen, pages)

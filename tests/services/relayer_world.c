@@ -225,11 +225,13 @@ static enum td_error reach(struct l1_rpc *r)
     return world.silent[r->layer] || r->resting ? fail(r, L1_CAUSE_UNREACHABLE) : TD_OK;
 }
 
+#define NODE "http://127.0.0." /* and its number */
+
 enum td_error fake_l1_rpc_new(struct l1_rpc **out, const struct l1_rpc_config *config,
                               char why[160])
 {
     why[0] = '\0';
-    *out = &w.nodes[config->urls[0][0] - '0'];
+    *out = &w.nodes[config->urls[0][sizeof NODE - 1u] - '0'];
     return TD_OK;
 }
 
@@ -466,8 +468,8 @@ int world_relay(uint64_t seconds, const char *flag, const char *value)
     char key[64];
     size_t len;
     snprintf(key, sizeof key, "%s/key", w.home);
-    const char *words[] = {"relay",  "1",    "2",        "3", "--l1", "0",
-                           "--home", w.home, "--sender", key, flag,   value};
+    const char *words[] = {"relay",  NODE "1", NODE "2",   NODE "3", "--l1", "0",
+                           "--home", w.home,   "--sender", key,      flag,   value};
     free(world.log);
     FILE *log = open_memstream(&world.log, &len);
     w.end_s = world.now_s + seconds;

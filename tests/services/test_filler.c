@@ -348,7 +348,9 @@ Test(filler_files, offers_are_read_in_their_tokens_units)
     cr_expect(offers.count == 2 && ether->destination == 8 && ether->rate_ppm == 500);
     cr_expect_eq(l1_abi_u64(ether->flat_fee), 1000000000);
     cr_expect_eq(l1_abi_u64(ether->limit), 2000000000000000000);
-    cr_expect(ether->max_gas_price == 500000000 && coins->max_gas_price == 10000000000);
+    cr_expect(ether->max_gas_price == 500000000 && coins->max_gas_price == 0);
+    char doubt[FILLER_DOUBT_BYTES];
+    cr_expect(filler_offer_doubt(doubt, &offers, 1) && strstr(doubt, "is stopped") != NULL);
     cr_expect(coins->destination == L1 && td_addr_eq(&coins->token, &TOKEN));
     cr_expect(coins->rate_ppm == 10000 && l1_abi_u64(coins->flat_fee) == 125);
     cr_expect_eq(l1_abi_u64(coins->limit), 12500000);

@@ -21,6 +21,7 @@ from tools.lib.abi import BATCH, GWEI, calldata, word
 from tools.lib.process import Process, run
 from tools.lib.rpc import page
 from tools.lib.waiting import until
+from tools.lib.wallet import FIRST_KEY
 
 SETTLE = "0xf1e941b6d98637aa432c2d9157c2cfe25639a921"  # the home's l1.keystore
 OLD_VERIFIER = "0x82dc47734901ee7d4f4232f398752cb9dd5daccc"
@@ -90,6 +91,45 @@ class SharedAccount(Case):
                 self.l1.mine(20 if stopped else 1)
                 self.finish(self.deposit(1) if stopped else deposit)
                 self.assertEqual((self.l1.receipt(payment)["status"], self.requests()), ("0x1", before + 1))
+
+    def test_a_deposit_that_a_wallet_speeds_up_is_not_sent_again(self):
+        for stopped in (False, True):
+            with self.subTest(stopped=stopped):
+                before, deposit = self.requests(), self.deposit(1)
+                sent = self.l1("eth_getTransactionByHash", deposit.says(r"to take the deposit, (0x\w{64})")[1])
+                if stopped:
+                    deposit.close()
+                self.l1("anvil_impersonateAccount", DEPLOYER)
+                faster = self.l1("eth_sendTransaction", {
+                    name: sent[name] for name in ("from", "to", "value", "input", "gas", "nonce")} | {
+                    "maxPriorityFeePerGas": hex(500 * GWEI), "maxFeePerGas": hex(1000 * GWEI)})
+                self.l1.mine(20 if stopped else 1)
+                self.finish(deposit := self.deposit(1) if stopped else deposit)
+                self.assertEqual(self.requests(), before + 1)
+                self.assertIn(faster, deposit.text())
+
+    def test_a_deposit_whose_result_was_lost_is_named_and_repeated_only_on_request(self):
+        self.l1("evm_setAutomine", True)
+        self.addCleanup(self.l1, "evm_setAutomine", False)
+        words = (TANDEM, "bridge", "deposit", "1gwei", "--no-wait", "--json", "--home", self.home, "--sender",
+                 self.net / "l1/deployer", "--l1", self.l1.url, "--l1.confirmations", "latest")
+        before = self.requests()
+        for more, total in ((), 1), (("--again",), 3):
+            run("sh", "-c", '"$@" >/dev/full', "-", *words, code=74)
+            done = run(*words, *more)
+            self.assertEqual((self.requests(), done.json().get("resumed")),
+                             (before + total, None if more else done.json()["l1Transaction"]))
+            self.assertEqual("add --again" in done.stderr, not more)
+
+    def test_a_remote_node_does_not_name_the_contract(self):
+        """0.0.0.0 is no loopback address, and yet leads to this machine."""
+        remote, stranger = self.endpoint.url.replace("127.0.0.1", "0.0.0.0"), self.net / "other"
+        sender = "--sender", self.net / "l1/deployer"
+        for words in ("bridge", "deposit", "1gwei", "--rpc"), ("relay", self.endpoint.url), ("fill",):
+            command = self.start(*words, remote, *sender, home=stranger)
+            self.assertEqual((command.wait(60), "Add --contract" in command.text()), (64, True), command.report())
+        self.assertIn("Add --keys", run(TANDEM, "encrypt", "0x02", "--rpc", remote, *sender, "--home", stranger,
+                                        code=64).stderr)
 
     def status(self):
         return run(TANDEM, "l1", "status", "--home", self.home, "--l1", self.l1.url).stdout
@@ -245,6 +285,32 @@ class SharedAccount(Case):
 
     def test_an_interrupted_join(self):
         self.interrupt_and_continue("-stake", *self.join())
+
+    def test_a_stake_is_raised_once_and_only_by_its_owner(self):
+        self.l1("evm_setAutomine", True)
+        self.addCleanup(self.l1, "evm_setAutomine", False)
+        join, file = (*self.join(), "--at-once"), self.net / "calls.json"
+        self.finish(self.start(*join, "--sender", self.net / "l1/deployer"))
+
+        def raise_to(ether, *how, code=0):
+            command = self.start(*join[:3], f"{ether}ether", *join[4:], *how)
+            self.assertEqual(command.wait(60), code, command.report())
+            return command.text()
+
+        stranger, cold = self.net / "stranger", ("--unsigned", file, "--from", DEPLOYER)
+        stranger.touch(0o600)
+        stranger.write_text(FIRST_KEY)
+        self.assertIn("belongs to", raise_to(2, "--sender", stranger, code=1))
+        raise_to(2, *cold)
+        for how in cold, ("--sender", self.net / "l1/deployer"):
+            self.assertIn("add --again", raise_to(3, *how, code=1))
+        raise_to(2, *cold, "--again")
+        call, = json.loads(file.read_text())["transactions"]
+        self.l1("anvil_impersonateAccount", DEPLOYER)
+        self.l1.receipt(self.l1("eth_sendTransaction", call | {"from": DEPLOYER, "value": hex(int(call["value"]))}))
+        self.assertIn("nothing to sign", raise_to(2, *cold))
+        os.mkfifo(file)
+        self.assertIn("Name another file", raise_to(3, *cold, code=73))
 
     def test_a_join_that_reverts_is_tried_three_times(self):
         self.endpoint.quirk = lambda method, _: method == "eth_estimateGas" and {"result": hex(50_000)}

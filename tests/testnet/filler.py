@@ -57,8 +57,9 @@ class Walk:
         self.owner.home.mkdir()
         shutil.copy(a.home() / "genesis.json", self.owner.home)
         (self.owner.home / "offers.toml").write_text("".join(
-            OFFERS.format(source=a.chain_id, destination=destination, token=token, unit=unit)
-            for destination in (b.chain_id, '"l1"') for token, unit in (("ether", "ether"), (a.token, ""))))
+            OFFERS.format(source=a.chain_id, destination=destination, token=token, unit=unit) + price
+            for destination in (b.chain_id, '"l1"')
+            for token, unit, price in (("ether", "ether", ""), (a.token, "", 'max_gas_price = "10gwei"\n'))))
 
     # ---- the filler
 
@@ -481,6 +482,32 @@ class Walk:
             self.stop()
         passed("an order is filled although L1 fails while it is judged")
 
+    def fills_after_a_top_up(self):
+        l1, owner = self.a.l1, self.owner.address
+        funds = l1.balance(owner)
+        l1.set_balance(owner, ETHER // 20)
+        self.start()
+        order = self.send(self.order(ETHER // 10, self.l1_id))
+        self.declines(order, "lacks the amount")
+        l1.set_balance(owner, funds)
+        until("the fill", lambda: self.filler.check_alive() or self.fills(order))
+        self.stop()
+        passed("an open order is filled once the account has the money")
+
+    def takes_only_contracts_of_a_known_bridge(self):
+        a, b = self.a, self.b
+        # It passes every call on to the second chain's contract.
+        a.l1.set_code(WALL, f"0x365f5f375f5f365f73{b.chain[2:]}5afa3d5f5f3e3d5ff3")
+        lie = {"result": b.l2("tandem_l1Contracts") | {"chain": WALL}}
+        with Endpoint(b.l2, lambda method, _: method == "tandem_l1Contracts" and lie) as destination:
+            self.start("--contract", a.chain, destination=destination.url)
+            self.await_health("not behind the known bridge")
+            destination.quirk = None
+            self.await_health("^ok")
+            self.stop()
+        a.l1.set_code(WALL, "0x")
+        passed("it does not take a look-alike for a chain's contract")
+
     def stops_for_foreign_code(self):
         foreign = {self.orders.advance, self.owner.address}
 
@@ -654,7 +681,8 @@ def main():
         stages = (walk.refuses_a_chain_with_the_id_of_l1, walk.declines_bad_orders, walk.keeps_its_limit_across_a_kill,
                   walk.stops_after_failed_fills, walk.bounds_simulations_and_gas, walk.quotes_its_gas,
                   walk.stops_for_each_reason, walk.stops_for_an_operation, walk.stops_for_pruned_events,
-                  walk.fills_after_an_error_of_l1, walk.stops_for_foreign_code, walk.fills_while_l1_hangs,
+                  walk.fills_after_an_error_of_l1, walk.fills_after_a_top_up,
+                  walk.takes_only_contracts_of_a_known_bridge, walk.stops_for_foreign_code, walk.fills_while_l1_hangs,
                   walk.is_not_fooled_about_repayment, walk.collects_from_a_rebuilt_node,
                   walk.fills_a_token_whose_recipient_spends_its_balance, walk.fills_tokens_and_is_repaid,
                   walk.collects_after_a_reorg_and_a_claim)

@@ -33,6 +33,7 @@ token = "{}"
 flat_fee = "{}wei"
 rate = "0.1%"
 limit = "{}wei"
+max_gas_price = "10gwei"
 """
 FLAT_FEE, LIMIT, STOCK = ETHER // 100, 100 * ETHER, 100 * ETHER
 
