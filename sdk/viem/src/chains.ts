@@ -1,6 +1,6 @@
 import { type Address, type Chain, createClient, http } from "viem";
 import { getCode } from "viem/actions";
-import { MULTICALL3 } from "./contracts.js";
+import { MULTICALL3, isLoopback } from "./contracts.js";
 import { formatters } from "./formatters.js";
 import { GAS_PRICE_ORACLE, withAdvice } from "./op-stack.js";
 import { rpc } from "./rpc.js";
@@ -16,7 +16,7 @@ export type ChainParameters = {
   rpc: string;
   /** L1's chain id. */
   sourceId?: number;
-  /** The chain's contract on L1. Without it, the node is trusted to name it. */
+  /** The chain's contract on L1. The bridge needs it, unless the node is on loopback. */
   contract?: Address;
   /** Whether it has the predeploy that viem's OP Stack actions ask for fees. */
   gasPriceOracle?: boolean;
@@ -61,8 +61,15 @@ export function defineL1(id: number, rpc: string): Chain {
   };
 }
 
-/** The chain that a node serves. */
-export async function fetchChain(url: string, contract?: Address): Promise<TandemChain> {
+/**
+ * The chain that a node serves. Without `contract`, only a node on loopback names that, or one that is `trusted`, as
+ * by a page that its own operator serves.
+ */
+export async function fetchChain(
+  url: string,
+  contract?: Address,
+  { trusted = isLoopback(url) }: { trusted?: boolean } = {},
+): Promise<TandemChain> {
   const node = createClient({ transport: http(url) });
   const [status, l1, oracle, multicall3] = await Promise.all([
     rpc(node, "tandem_status"),
@@ -77,7 +84,7 @@ export async function fetchChain(url: string, contract?: Address): Promise<Tande
     name: status.chain || `Chain ${id}`,
     rpc: url,
     sourceId,
-    contract: contract ?? l1?.chain,
+    contract: contract ?? (trusted ? l1?.chain : undefined),
     gasPriceOracle: oracle !== undefined,
     multicall3: multicall3 !== undefined,
   });

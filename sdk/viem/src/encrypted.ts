@@ -21,7 +21,7 @@ import {
   getTransactionReceipt,
   sendRawTransaction,
 } from "viem/actions";
-import type { ChainClient } from "./contracts.js";
+import { type ChainClient, hasLocalNode } from "./contracts.js";
 import { type KeyList, encrypt, envelopeBytes, listHash } from "./envelope.js";
 import { TandemError } from "./errors.js";
 import { PATIENCE_MS } from "./follow.js";
@@ -40,7 +40,7 @@ export type EnvelopeKeys = {
 export type EnvelopeOptions = {
   /** Pays for the envelope, in public; by default the client's account. */
   payer?: LocalAccount;
-  /** The `hash` of a second node's `getEnvelopeKeys`. Without it, this node could name keys of its own. */
+  /** The `hash` of a trusted node's `getEnvelopeKeys`. Only a node on loopback does without it. */
   keys?: Hash;
   /** The last block that may include the envelope; by default the node's suggestion. */
   lastHeight?: number;
@@ -99,6 +99,11 @@ export async function encryptTransaction(
   client: ChainClient,
   parameters: { serializedTransaction: Hex } & EnvelopeOptions,
 ): Promise<Hex> {
+  if (!parameters.keys && !hasLocalNode(client)) {
+    throw new TandemError(
+      "A remote node could name keys of its own. Give `keys`, the hash from getEnvelopeKeys of a node that you trust.",
+    );
+  }
   const offer = await getEnvelopeKeys(client),
     { list } = offer,
     chainId = client.chain.id;

@@ -181,8 +181,9 @@ export async function forceTransaction(
   parameters: { serializedTransaction: Hex } & FeeOptions,
 ): Promise<Hash> {
   const data = parameters.serializedTransaction,
-    { chainId = client.chain.id, r } = parseTransaction(data);
-  if (!r || chainId !== client.chain.id)
+    { chainId, to, r } = parseTransaction(data);
+  // Without a chain id anybody could repeat a call on other chains. Keyless creations rely on that.
+  if (!r || (chainId === undefined ? to : chainId !== client.chain.id))
     throw new TandemError(`That is no signed transaction of chain ${client.chain.id}.`);
   return submit(client, Kind.signed, 0n, { to: zeroAddress, data }, parameters);
 }

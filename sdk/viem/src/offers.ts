@@ -102,12 +102,12 @@ export async function getOffers(client: BridgeClient, parameters: OffersParamete
 
 /**
  * The cheapest offer that takes `amount`, with its `fee`, for the option `fast`. Of equal ones it is the first.
- * Without `maxFee`, which is in the unit of `amount`, a filler can ask for all but one unit of it.
+ * `maxFee` is in the unit of `amount`, and by default 1 % of it, since anybody can make an offer.
  */
 export function bestOffer(
   offers: readonly Offer[],
   amount: bigint,
-  { maxFee = amount }: { maxFee?: bigint } = {},
+  { maxFee = amount / 100n }: { maxFee?: bigint } = {},
 ): (Offer & { fee: bigint }) | undefined {
   return offers
     .map((offer) => ({ ...offer, fee: offer.flatFee + (amount * BigInt(offer.ratePpm) + MILLION - 1n) / MILLION }))

@@ -91,6 +91,28 @@ async function checkPayable(client: BridgeClient, target: ChainClient, order: Om
   }
 }
 
+/**
+ * An escrow's address is new, so any other new one stands for it. That can only try to send nothing, which tells
+ * something if the bridge may do so.
+ */
+async function checkEscrow(client: BridgeClient, { token, recipient, amount }: Omit<Order, "fillBy">): Promise<void> {
+  const bridge = (await getContracts(client)).bridge.address,
+    escrow = toHex(randomBytes(20));
+  const passes = async (from: Address, ...args: [Address, bigint]) => {
+    const data = encodeFunctionData({ abi: erc20Abi, functionName: "transfer", args });
+    return (await estimate(client.l1, from, { to: token, data }).catch(ifUnanswered(null))) !== null;
+  };
+  if (
+    !(await passes(bridge, escrow, amount)) ||
+    (!(await passes(escrow, recipient, 0n)) && (await passes(bridge, recipient, 0n)))
+  ) {
+    throw new TandemError(
+      "It would be lost: the token bars the escrow through which a fast withdrawal goes. Send a standard one.",
+      "PaymentRefused",
+    );
+  }
+}
+
 /** By the later clock, since an idle chain's head may be old. */
 async function fillByOf(client: BridgeClient, target: ChainClient, fillWithin: number): Promise<bigint> {
   const [{ timestamp: here }, { timestamp: there }] = await Promise.all([getBlock(client), getBlock(target)]),
@@ -127,6 +149,7 @@ export async function prepareOrder(
     salt: toHex(randomBytes(32)),
   };
   await checkPayable(client, target, order);
+  if (target === client.l1 && isToken(token)) await checkEscrow(client, order);
   return async () => ({ ...order, fillBy: await fillByOf(client, target, fillWithin) });
 }
 

@@ -3,6 +3,7 @@ import {
   type Hash,
   InvalidInputRpcError,
   encodeFunctionData,
+  encodePacked,
   isAddressEqual,
   maxUint256,
   zeroAddress,
@@ -194,6 +195,15 @@ async function checkNoHiddenOrder(client: BridgeClient, { batch, index, proof }:
   }
 }
 
+/** L1 checks and pays the payload alone, so that must be its type's byte and the payment that is reported. */
+function checkPayload({ proof, token, to, amount }: WithdrawalStatus): void {
+  const payment = isToken(token)
+    ? encodePacked(["address", "address", "uint256"], [token, to, amount])
+    : encodePacked(["address", "uint256"], [to, amount]);
+  if (proof && proof.payload.slice(4).toLowerCase() !== payment.slice(2).toLowerCase())
+    throw new TandemError("The node describes another payment than the withdrawal's proof makes. Use another node.");
+}
+
 export async function getWithdrawalStatus(client: BridgeClient, id: WithdrawalId): Promise<WithdrawalStatus> {
   const message = await onceShown(client, hashOf(id), async () => {
     const found = await rpc(client, "tandem_getWithdrawal", ...paramsOf(id));
@@ -203,6 +213,7 @@ export async function getWithdrawalStatus(client: BridgeClient, id: WithdrawalId
   if (!message.order) await checkNoHiddenOrder(client, message);
   const token = message.token ?? zeroAddress,
     status = { ...(await claimStatus(client, message, token)), token, amount: BigInt(message.amount), to: message.to };
+  checkPayload(status);
   if (!message.order) return status;
   return forRecipient(await withOrder(client, status, await readOrder(client, client.l1, message.order)), id);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity ^0.8.20;
 
-/// Anybody can rename it, bar a recipient, burn any balance, and have it claim the origin of a mirror.
+/// Anybody can rename it, bar a recipient or all senders but one, burn any balance, and have it claim the origin of a mirror.
 contract OwnToken {
     string public name = "Home Token";
     string public constant symbol = "HOME";
@@ -10,6 +10,7 @@ contract OwnToken {
     mapping(address => uint256) public balanceOf;
     mapping(address => mapping(address => uint256)) public allowance;
     address public barred;
+    address public soleSender;
     OwnToken private imitated;
 
     constructor(address holder) {
@@ -18,6 +19,10 @@ contract OwnToken {
 
     function change(string calldata name_, address barred_, OwnToken mirror) external {
         (name, barred, imitated) = (name_, barred_, mirror);
+    }
+
+    function restrict(address sender) external {
+        soleSender = sender;
     }
 
     function burn(address holder, uint256 amount) external {
@@ -44,7 +49,7 @@ contract OwnToken {
     }
 
     function _move(address from, address to, uint256 amount) private returns (bool) {
-        require(to != barred);
+        require(to != barred && (soleSender == address(0) || from == soleSender));
         balanceOf[from] -= amount;
         balanceOf[to] += amount;
         return true;

@@ -67,7 +67,11 @@ const offers = () => client.getOffers({ fillers: [FILLER], destination, timeout:
 console.log(`an offer for ${offer.fee} wei`);
 while ((await offers()).length > 0) await sleep(200);
 
-const abi = parseAbi(["constructor(address)", "function change(string, address, address)"]);
+const abi = parseAbi([
+  "constructor(address)",
+  "function change(string, address, address)",
+  "function restrict(address)",
+]);
 const { bytecode } = JSON.parse(readFileSync("out/OwnToken.sol/OwnToken.json", "utf8")) as {
   bytecode: { object: Hash };
 };
@@ -136,6 +140,20 @@ for (const [place, refuser] of [
   await assert.rejects(place({ token, to: (await client.getTwin({ token: l2 })).address }), /off-chain twin/);
 }
 await assert.rejects(client.withdraw({ token: ownOnL1, amount, fast, to: barred }), { revert: "PaymentRefused" });
+const restrict = (sender: Address) =>
+  mined(l1, l1.writeContract({ abi, address: ownOnL1, functionName: "restrict", args: [sender] }));
+await restrict(bridge.address);
+await assert.rejects(client.withdraw({ token: ownOnL1, amount, fast }), /bars the escrow/);
+await restrict(zeroAddress);
+// 0.0.0.0 is no loopback address, and yet leads to this machine.
+const remote = { rpc: RPC.replace("127.0.0.1", "0.0.0.0"), l1Rpc: L1, account: client.account },
+  unpinned = await connect(remote),
+  pinned = await connect({ ...remote, contract: (await client.getContracts()).chain.address });
+await assert.rejects(unpinned.deposit({ amount }), /not trusted to name/);
+assert.equal((await pinned.getContracts()).bridge.address, bridge.address);
+await assert.rejects(pinned.encryptTransaction({ serializedTransaction: "0x" }), /keys of its own/);
+const replayable = await client.account.signTransaction({ type: "legacy", to: barred, gas: 21_000n, gasPrice: 1n });
+await assert.rejects(client.forceTransaction({ serializedTransaction: replayable }), /no signed transaction/);
 await assert.rejects(client.transferToChain({ destination, amount, fast, message: "0x01" }), /has no message/);
 // @ts-expect-error: it cannot be fast
 await assert.rejects(client.forceWithdrawal({ amount, fast }), /cannot be fast/);
@@ -209,6 +227,12 @@ for (const id of [late, escrowed]) assert.ok((await client.getOrderStatus(id)).f
 const open = { hash: await client.withdraw({ amount, fast: { fee, fillWithin: 3600 } }) },
   unclaimed = await client.withdraw({ ...brief, amount: 3n * amount }),
   standard = { hash: await client.withdraw({ amount }) };
+const boasting = altered(client, "tandem_getWithdrawal", (answer: object) => ({
+  ...answer,
+  amount: toHex(2n * amount),
+  proof: { chainId: "0x1", index: "0x0", payload: encodePacked(["uint8", "address", "uint256"], [1, to, amount]) },
+}));
+await assert.rejects(boasting.getWithdrawalStatus(standard), /another payment/);
 
 // ---- orders that the package would not make: they have no salt, and by default can be filled for ever
 async function sendOrder(recipient: Address, fee: bigint, validFor: bigint, fillBy = maxUint64) {

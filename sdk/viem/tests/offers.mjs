@@ -65,11 +65,18 @@ assert.deepEqual([await flatFees({}), await flatFees({ destination, token })], [
 
 // A fee is rounded up and stays below the amount, and an offer ends at what is available.
 assert.deepEqual(
-  [0n, 1n, 2n, 501n, 4000n, 4001n, 100_000n, 100_001n].map((amount) => bestOffer(offers, amount)?.fee),
+  [0n, 1n, 2n, 501n, 4000n, 4001n, 100_000n, 100_001n].map(
+    (amount) => bestOffer(offers, amount, { maxFee: amount })?.fee,
+  ),
   [undefined, undefined, 1n, 2n, 8n, 13n, 60n, undefined],
 );
 assert.deepEqual(
   [7n, 8n].map((maxFee) => bestOffer(offers, 4000n, { maxFee })?.fee),
   [undefined, 8n],
+);
+// By default it is at most 1 %.
+assert.deepEqual(
+  [999n, 1000n].map((amount) => bestOffer([{ ...offers[0], ratePpm: 0 }], amount)?.fee),
+  [undefined, 10n],
 );
 server.close();
