@@ -9,12 +9,20 @@ import {
   zeroAddress,
 } from "viem";
 import { getBlockNumber, getGasPrice, readContract } from "viem/actions";
-import { systemBridgeAbi } from "./abi.js";
+import { messageHubAbi, systemBridgeAbi } from "./abi.js";
 import { type BridgeClient, SYSTEM_BRIDGE, getContracts, getDeployed } from "./contracts.js";
 import { NotInBlockError, TandemError } from "./errors.js";
 import { type RequestOptions, forceCall } from "./inbox.js";
 import { despiteLag } from "./lag.js";
-import { type MessageId, type MessageStatus, hashOf, messageStatus, paramsOf, proofOf } from "./messages.js";
+import {
+  type MessageId,
+  type MessageProof,
+  type MessageStatus,
+  hashOf,
+  messageStatus,
+  paramsOf,
+  proofOf,
+} from "./messages.js";
 import {
   type FastOptions,
   type OrderStatus,
@@ -144,11 +152,21 @@ export async function forceWithdrawal(
   });
 }
 
+/** L1 records a claim only by its place, at which a node could show any message. */
+async function checkProof(client: BridgeClient, { batch, index, sender, payload, path }: MessageProof): Promise<void> {
+  const { l1 } = client,
+    address = await readContract(l1, { ...(await getContracts(client)).bridge, functionName: "messageHub" }),
+    args = [BigInt(client.chain.id), batch, index, sender, payload, path] as const;
+  if (!(await readContract(l1, { address, abi: messageHubAbi, functionName: "contains", args })))
+    throw new TandemError("L1 has another message than the node shows. Use another node.");
+}
+
 export async function claimStatus(client: BridgeClient, message: RpcMessage, token: Address): Promise<ClaimStatus> {
   const { stage, ...status } = await messageStatus(client, message, !isToken(token));
   if (stage !== "settled") return { ...status, stage };
   const args = [BigInt(client.chain.id), BigInt(message.batch), BigInt(message.index)] as const;
   const spent = await readContract(client.l1, { ...(await getContracts(client)).bridge, functionName: "spent", args });
+  if (spent) await checkProof(client, { ...proofOf(status), index: args[2] });
   return spent ? { ...status, stage: "claimed", blocked: undefined } : { ...status, stage: "claimable" };
 }
 
@@ -159,12 +177,15 @@ async function withOrder(
   order: OrderStatus,
 ): Promise<WithdrawalStatus> {
   const { l1 } = client,
-    { bridge } = await getContracts(client),
+    { advance, bridge } = await getContracts(client),
     common = { ...status, to: order.recipient, amount: order.arrives, order };
   if (status.stage !== "claimable" && status.stage !== "claimed") return common;
   // While a filler can still come, nobody can collect.
   if (order.stage === "open") return { ...common, stage: "proven", secondsLeft: order.secondsLeft };
   if (status.stage === "claimable") return common;
+  // The escrow's address commits to every member of the order.
+  if (!isAddressEqual(status.to, await readContract(l1, { ...advance, functionName: "escrowOf", args: [order.id] })))
+    throw new TandemError("The node shows an order that is not this withdrawal's. Use another node.");
   // Both in one block, since the escrow is also empty before the claim.
   const blockNumber = await getBlockNumber(l1, { cacheTime: 0 }),
     args = [order.source, BigInt(status.batch), BigInt(status.index)] as const;

@@ -308,6 +308,18 @@ await has(l1, patient, amount, mirror.l1);
 assert.deepEqual([hashOf(timeline.claimed), timeline.filled], [collection, undefined]);
 assert.equal((await client.getWithdrawalStatus(escrowed)).stage, "claimed");
 await assert.rejects(client.claimWithdrawal(escrowed), { revert: "NothingToCollect" });
+const { batch: paidBatch, index: paidIndex } = waiting,
+  misplaced = altered(client, "tandem_getWithdrawal", (answer: object) => ({
+    ...answer,
+    batch: toHex(paidBatch),
+    index: toHex(paidIndex),
+  }));
+await assert.rejects(misplaced.getWithdrawalStatus(standard), /L1 has another message/);
+const inflated = altered(client, "tandem_getWithdrawal", (answer: { order: object }) => ({
+  ...answer,
+  order: { ...answer.order, amount: toHex(2n * amount) },
+}));
+await assert.rejects(inflated.getWithdrawalStatus(escrowed), /not this withdrawal's/);
 
 // ---- the filler is repaid on L1: the ether at once, and the token from the escrow in two parts
 const vault = someone();
