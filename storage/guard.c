@@ -415,7 +415,7 @@ static enum td_error tune_log(struct store_guard *g, struct store_error *error)
 {
     int rc = store_log_gather(&g->log, g->db);
     if (rc == SQLITE_OK && g->log.frame_bytes > 0)
-        rc = sqlite3_wal_autocheckpoint(g->db, (int)(LOG_RESTART_BYTES / g->log.frame_bytes));
+        store_vfs_checkpoint_at(g->db, (int)(LOG_RESTART_BYTES / g->log.frame_bytes));
     return rc == SQLITE_OK ? TD_OK : open_error(g->db, rc, error, "sign guard");
 }
 

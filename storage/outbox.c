@@ -9,8 +9,10 @@
 #include "base/core/assert.h"
 #include "base/host/checksum.h"
 #include "storage/chain_internal.h"
+#include "storage/vfs.h"
 
 #define APPLICATION 1415859249 /* "TdL1", shown by file(1) */
+#define LOG_FRAMES 1000        /* as in SQLite */
 #define TEXT_OF(x) #x
 #define TEXT(x) TEXT_OF(x)
 
@@ -137,6 +139,7 @@ static enum td_error identify(struct store_outbox *o, const struct store_outbox_
     /* EXTRA counts once, when a new file gets its log: a rollback journal whose deletion a power
      * loss undid would take the file back to before.  In WAL mode it means FULL. */
     int rc = store_sql_run(o->db, "PRAGMA synchronous = EXTRA; PRAGMA journal_mode = WAL;");
+    store_vfs_checkpoint_at(o->db, LOG_FRAMES);
     if (rc == SQLITE_OK)
         rc = store_sql_number(o->db, "PRAGMA application_id", &application);
     if (rc == SQLITE_OK)

@@ -134,6 +134,20 @@ void store_vfs_rewrite_log(sqlite3 *db)
     (void)sqlite3_file_control(db, "main", CONTROL_REWRITE_LOG, NULL);
 }
 
+/* Without space, or with a reader in the way, the next commit tries again. */
+static int on_commit(void *limit, sqlite3 *db, const char *name, int frames)
+{
+    if (frames < (intptr_t)limit)
+        return SQLITE_OK;
+    const int rc = sqlite3_wal_checkpoint_v2(db, name, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL);
+    return (rc & 0xFF) == SQLITE_IOERR ? rc : SQLITE_OK;
+}
+
+void store_vfs_checkpoint_at(sqlite3 *db, int frames)
+{
+    (void)sqlite3_wal_hook(db, on_commit, (void *)(intptr_t)frames);
+}
+
 uint64_t store_failed_reads(void)
 {
     return failed_reads;

@@ -32,6 +32,11 @@ int store_vfs_rewrite(sqlite3_file *file);
  * since the system may drop such pages in between, and later commits would follow a gap. */
 void store_vfs_rewrite_log(sqlite3 *db);
 
+/* Copies the log back after each commit that leaves it with at least `frames` frames.  SQLite's own
+ * way hides failures, and after a failed sync the log would grow for ever.  Here that commit fails,
+ * although it is durable. */
+void store_vfs_checkpoint_at(sqlite3 *db, int frames);
+
 /* Returns how many reads of databases have failed on the calling thread.  A finding of damage means
  * nothing if the number has grown since the examination began. */
 uint64_t store_failed_reads(void);

@@ -332,6 +332,31 @@ Test(guard_fault, pages_of_a_failed_sync_may_be_evicted_after_the_start)
 }
 
 /* Any flipped bit is found, or lies where nothing is kept. */
+/* Returns whether all puts succeeded.  They fill the log once, and *last is the operation that
+ * syncs the database when that log is copied back. */
+static bool fill_log(uint64_t fails, uint64_t *last)
+{
+    struct store_guard *g;
+    struct store_error e;
+    enum td_error err = TD_OK;
+    fault_vfs_reset();
+    fault_vfs_add(NAME, image, image_len);
+    cr_assert_eq(store_guard_open(&g, NAME, &ME, &e), TD_OK);
+    fault_vfs_arm(FAULT_EIO, fails);
+    for (uint64_t k = 2; err == TD_OK && fault_vfs_size(NAME) == image_len; k++)
+        err = put_step(g, k, &e);
+    *last = fault_vfs_operations();
+    store_guard_close(g);
+    return err == TD_OK;
+}
+
+Test(guard_fault, a_failed_sync_of_the_database_fails_the_put)
+{
+    uint64_t sync;
+    cr_assert(fill_log(0, &sync));
+    cr_expect_not(fill_log(sync, &sync));
+}
+
 Test(guard_fault, no_flipped_bit_changes_what_is_read)
 {
     unsigned refused = 0, unharmed = 0;

@@ -292,6 +292,30 @@ Test(storage_outbox, a_log_is_not_emptied_after_a_failed_sync_of_its_database,
     }
 }
 
+/* As fill_log in test_guard.c. */
+static bool fill_log(uint64_t fails, uint64_t *last)
+{
+    enum td_error err = TD_OK;
+    fault_vfs_reset();
+    struct store_outbox *o = open_box();
+    const size_t size = fault_vfs_size(chain_folder_file("l1.db"));
+    fault_vfs_arm(FAULT_EIO, fails);
+    for (uint64_t n = 1; err == TD_OK && fault_vfs_size(chain_folder_file("l1.db")) == size; n++)
+        err = store_outbox_put_anchor(o, &(struct store_outbox_anchor){.number = n}, &e);
+    *last = fault_vfs_operations();
+    store_outbox_close(o);
+    return err == TD_OK;
+}
+
+Test(storage_outbox, a_failed_sync_of_the_database_fails_the_write, .init = chain_folder_make,
+     .fini = chain_folder_remove)
+{
+    uint64_t sync;
+    fault_vfs_install();
+    cr_assert(fill_log(0, &sync));
+    cr_expect_not(fill_log(sync, &sync));
+}
+
 Test(storage_outbox, power_loss_at_every_write, .init = chain_folder_make,
      .fini = chain_folder_remove)
 {
