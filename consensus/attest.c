@@ -33,7 +33,8 @@ void bft_attest_sign(struct bft_replica *r, uint64_t height)
     uint32_t slot = (uint32_t)(height % TD_ATTEST_SLOTS);
     if (r->has_own_attest[slot] && r->own_attest[slot].fields.height == height)
         return;
-    if (!bft_own_room(r) || bft_batch_holds(r, height) || left_to_later(r, &b->header))
+    if (!bft_own_room(r) || bft_own_lags(r) || bft_batch_holds(r, height) ||
+        left_to_later(r, &b->header))
         return;
     struct bft_signed m = {.kind = BFT_SIGNED_ATTEST};
     struct bft_attest_fields *f = &m.u.attest.fields;

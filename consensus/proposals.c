@@ -201,7 +201,7 @@ void bft_try_vote(struct bft_replica *r)
     struct bft_round *s = bft_round_peek(r, r->round);
     bool again = BFT_PLANT(BFT_PLANT_VOTE_TWICE) && s != NULL && !r->timed_out;
     if (s == NULL || !s->has_proposal || s->rejected || !s->justified || !bft_active(r) ||
-        (r->round <= r->last_voted && !again) || !bft_own_room(r))
+        (r->round <= r->last_voted && !again) || !bft_own_room(r) || bft_own_lags(r))
         return;
     uint32_t i = bft_tree_find(&r->tree, &s->proposal.hash);
     if (i == BFT_NODE_NONE || !r->tree.node[i].anchored || i == r->tree.root)

@@ -183,3 +183,53 @@ Test(replica_detach, a_signed_message_that_waits_for_the_disk_is_still_sent)
     cl_persist_flush(&c, 0);
     cr_expect_gt(c.node[0].sent[BFT_MSG_TIMEOUT], 0);
 }
+
+/* The peers have restarted, and hold no message that would give the key away. */
+Test(replica_detach, a_replaced_guard_signs_nothing_although_the_quorum_needs_it)
+{
+    struct bft_guard empty;
+    bft_guard_init(&empty);
+    empty.replaces_lost = true;
+    for (uint32_t i = 1; i < 3; i++)
+        cl_restart(&c, i, true);
+    cl_restart_empty(&c, 0, &empty);
+    c.node[0].replica->remote_signer = true;
+    const uint32_t asked = c.node[0].fx[BFT_FX_SIGN];
+    cl_connect_all(&c);
+    cl_run(&c, 120000);
+    cr_expect_eq(c.node[0].fx[BFT_FX_SIGN], asked);
+    cr_expect_eq(cl_view(&c, 0).mode, BFT_MODE_PASSIVE);
+}
+
+static void answer_oldest(void)
+{
+    const struct bft_replica *r = c.node[0].replica;
+    if (r->own_count == 0)
+        return;
+    const struct bft_own oldest = r->own[r->own_head];
+    struct bft_signed m = oldest.msg;
+    cr_assert_eq(bft_guard_admit(&c.node[0].guard, &m), BFT_GUARD_OK);
+    cl_sign(&c, 0, &m);
+    bft_guard_keep(&c.node[0].guard, &m, oldest.parent_round);
+    cl_event(&c, 0, &(struct bft_event){.kind = BFT_EV_SIGNED, .u.signed_msg = &m});
+}
+
+/* A signature takes two thirds of a block's time, and a block wants three. */
+Test(replica_detach, a_slow_signer_is_not_asked_for_passed_rounds_and_serves_when_it_is_needed)
+{
+    cl_free(&c);
+    cl_init(&c, 4, NULL);
+    c.node[0].replica->remote_signer = c.node[0].no_sign = true;
+    for (uint32_t i = 0; i < 60; i++) {
+        cl_run(&c, 667);
+        cr_assert_leq(c.node[0].replica->own_count, 6, "at %u", i);
+        answer_oldest();
+    }
+    c.node[1].mute = true;
+    const uint64_t goal = cl_view(&c, 0).final_height + 20u;
+    for (uint32_t i = 0; i < 600 && cl_view(&c, 0).final_height < goal; i++) {
+        cl_run(&c, 667);
+        answer_oldest();
+    }
+    cr_expect_geq(cl_view(&c, 0).final_height, goal);
+}
