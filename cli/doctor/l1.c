@@ -211,7 +211,7 @@ static void check_committee(struct doctor *d, struct l1_rpc *rpc)
                named == 0 ? "is empty" : "is too short", node_l1_committee_quorum(&committee));
 }
 
-/* No other validator would refuse what its endpoints say. */
+/* No other validator would refuse what its endpoints say, or know what it has signed. */
 static void check_sole(struct doctor *d)
 {
     const struct node_genesis_validator *self = node_genesis_validator(d->genesis, &d->key.addr);
@@ -222,6 +222,10 @@ static void check_sole(struct doctor *d)
         doctor_say(d, "L1 quorum", DOCTOR_WARN,
                    "one endpoint alone can make this sole sequencer sign a false deposit, which L1 "
                    "never takes: name three in l1.endpoints, and leave l1.quorum at 0");
+    if (sole && node_config_count(&d->cli.config, NODE_OPT_SEQUENCER_FOLLOWERS) == 0)
+        doctor_say(d, "followers", DOCTOR_FAIL,
+                   "sequencer.followers is empty, so this sole sequencer does not sign; see "
+                   "docs/operate/sequencer.md");
 }
 
 /* `rpc` is NULL if L1 does not answer, which other checks say. */

@@ -8,6 +8,7 @@
 #include "base/host/checksum.h"
 #include "common/fault/fault.h"
 #include "node/shell/early.h"
+#include "node/shell/halt.h"
 #include "node/shell/opening.h"
 #include "node/shell/remote.h"
 #include "node/shell/snapshot_l1.h"
@@ -240,8 +241,7 @@ static void do_send(struct node_shell *s, const struct bft_effect *fx)
 
 /* ---- signing */
 
-/* Nothing that follows may be signed: the process ends, and its exit code keeps it from being
- * restarted. */
+/* Nothing that follows may be signed: the process ends, and the next one does not start. */
 static void do_halt(struct node_shell *s, enum bft_halt_reason reason)
 {
     static const struct {
@@ -264,6 +264,9 @@ static void do_halt(struct node_shell *s, enum bft_halt_reason reason)
                    "install a newer release and start it on the same folder; no data is lost");
         return;
     }
+#ifndef TD_BYZ /* a liar's home becomes an honest node's again when its fault ends */
+    shell_halt_store(s, WHY[reason].code, WHY[reason].text);
+#endif
     shell_stop(s, NODE_EXIT_SAFETY_HALT, WHY[reason].code, WHY[reason].text,
                "do not restart: see docs/operate/troubleshooting.md, \"Safety halt\"");
 }

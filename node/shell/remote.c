@@ -14,6 +14,7 @@
 #define CERTIFICATES 2u /* lock, entry */
 
 static const char BEHIND[] = "its sign guard is older than this node's copy";
+static const char NO_ROOM[] = "this node's disk is full, so it leaves the key to a standby";
 
 struct shell_remote {
     struct node_shell *s;
@@ -265,6 +266,8 @@ static void on_identified(void *ctx, const struct node_signer_answer *identity)
     struct node_signer_request request = {.kind = NODE_SIGNER_ATTACH, .port = s->o.net.self.port};
     const struct node_signer_request probe = {.kind = NODE_SIGNER_PROBE,
                                               .genesis = s->o.genesis->genesis_hash};
+    /* On a halted chain nothing is written, so no write would have noticed. */
+    const bool has_room = !shell_disk_full(s) && shell_disk_has_room(s);
     request.era = s->o.genesis->era.start.number;
     memcpy(request.host, s->o.net.self.host, sizeof request.host);
     if (td_addr_is_zero(&s->self))
@@ -276,6 +279,10 @@ static void on_identified(void *ctx, const struct node_signer_answer *identity)
         stand_by(r);
     else if (r->behind)
         report(r, BEHIND);
+    else if (!has_room && r->attached)
+        node_signer_client_drop(r->client, NO_ROOM);
+    else if (!has_room)
+        report(r, NO_ROOM);
     else if (!r->attached && !r->attaching && shell_mono(s) >= r->yield.barred_until_ns)
         r->attaching = node_signer_client_ask(r->client, &probe, on_probed, r) &&
                        node_signer_client_ask(r->client, &request, on_attached, r);
@@ -309,10 +316,17 @@ void shell_remote_stepped(struct node_shell *s)
 
 /* ---- yielding  [P-10.11] */
 
+/* Peers are of no use to such a node, so it waits and yields like one without them. */
+static bool is_hindered(const struct node_shell *s)
+{
+    return s->catchup.state == NODE_SYNC_BEHIND || shell_disk_behind(s) ||
+           shell_sole_obstacle(s) != NULL;
+}
+
 void shell_remote_frame(struct node_shell *s, uint32_t peer)
 {
     struct bft_sets sets;
-    if (s->remote == NULL || !s->o.remote->yields || !s->remote->attached)
+    if (s->remote == NULL || !s->o.remote->yields || !s->remote->attached || is_hindered(s))
         return;
     bft_sets_get(s->replica, &sets);
     shell_yield_frame(&s->remote->yield, sets.cur, bft_set_find(sets.cur, &s->self),
@@ -328,10 +342,12 @@ static void on_yield_timer(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     bft_sets_get(s->replica, &sets);
-    if (r->attached &&
-        shell_yield_decide(&r->yield, sets.cur, bft_set_find(sets.cur, &s->self),
-                           s->view.final_height, bft_status_interval_ns(s->replica), shell_mono(s)))
-        node_signer_client_drop(r->client, "it has no quorum of peers, and yields to a standby");
+    const uint16_t self = is_hindered(s) ? BFT_NO_SIGNER : bft_set_find(sets.cur, &s->self);
+    if (r->attached && shell_yield_decide(&r->yield, sets.cur, self, s->view.final_height,
+                                          bft_status_interval_ns(s->replica), shell_mono(s)))
+        node_signer_client_drop(
+            r->client, is_hindered(s) ? "this node lags, and yields to a standby"
+                                      : "it has no quorum of peers, and yields to a standby");
 }
 
 /* ---- signing */

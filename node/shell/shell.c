@@ -13,6 +13,7 @@
 #include "node/shell/backlog.h"
 #include "node/shell/early.h"
 #include "node/shell/gossip.h"
+#include "node/shell/halt.h"
 #include "node/shell/opening.h"
 #include "node/shell/pacing.h"
 #include "node/shell/prune.h"
@@ -386,6 +387,8 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
                                                 .create = s->o.create,
                                                 .background = true,
                                                 .normal = s->o.sync_normal && !signs};
+    if (!shell_halt_check(s, e))
+        return false;
     if (signs) {
         struct store_guard_identity id = {.validator = s->self, .genesis = g->genesis_hash};
         enum td_error err = s->o.remote != NULL ? shell_remote_prepare(s, &error) : TD_OK;
@@ -728,6 +731,8 @@ static bool check_stores(struct node_shell *s, bool in_use, struct node_shell_er
     const struct store_guard_identity id = {s->self, s->o.genesis->genesis_hash};
     const struct node_chain_options chain = chain_options(s);
     struct store_error error;
+    if (!shell_halt_check(s, e))
+        return false;
     if (!in_use && !td_addr_is_zero(&s->self) &&
         store_guard_inspect(&s->guard_file, s->o.guard_path, &id, &error) == TD_OK &&
         !shell_era_guard(s, true, e))

@@ -110,8 +110,20 @@ static const struct shell_peer *follower(const struct node_shell *s, const uint8
     return NULL;
 }
 
+/* A restored home looks whole from inside, and L1 is minutes behind. */
+static bool needs_follower(const struct node_genesis *g)
+{
+    return !g->development && (g->profile == NODE_PROFILE_SINGLE || !td_addr_is_zero(&g->contract));
+}
+
 static bool followers_agree(struct node_shell *s, uint64_t head)
 {
+    if (s->o.follower_count == 0 && needs_follower(s->o.genesis)) {
+        (void)snprintf(s->sole->why, sizeof s->sole->why,
+                       "sequencer.followers is empty, and only a follower can tell that this home "
+                       "is no old copy");
+        return false;
+    }
     for (uint32_t i = 0; i < s->o.follower_count; i++) {
         const struct shell_peer *p = follower(s, s->o.followers[i].id);
         char id[9] = "";

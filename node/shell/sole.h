@@ -5,7 +5,8 @@
  *
  * 1. L1 has no committed block above the head, if the node reads it and has the profile `single` or
  *    followers;
- * 2. each of options.followers is connected and has reported no block above the head; and
+ * 2. each of options.followers is connected and has reported no block above the head, and a
+ *    production chain with that profile or an L1 has at least one; and
  * 3. the sign guard has a vote for the newest final block, and none in a later epoch than the one
  *    that the node started in.
  *

@@ -8,7 +8,7 @@ x-tandem: &tandem
   volumes: ["./home:/var/lib/tandem"]
   environment:
     CREDENTIALS_DIRECTORY: /run/secrets
-  # Not without end: after a safety halt or with a wrong configuration a restart does not help.
+  # Not without end: a stored safety halt or a wrong configuration ends each start at once.
   restart: on-failure:10
   stop_grace_period: 30s
   read_only: true

@@ -272,3 +272,30 @@ Test(shell_remote, what_the_signer_never_signed_is_one)
     meet_own_message(false);
     cr_expect_eq(node_shell_exit_code(bed.node[0].shell), NODE_EXIT_SAFETY_HALT);
 }
+
+Test(shell_remote, a_safety_halt_lasts_until_its_file_is_removed)
+{
+    struct node_shell_error e;
+    char path[PATH_MAX + 8u];
+    meet_own_message(false);
+    shell_bed_stop(&bed, 0);
+    cr_assert_not(shell_bed_try(&bed, 0, &e));
+    snprintf(path, sizeof path, "%s.halt", bed.node[0].guard);
+    cr_expect(e.exit_code == NODE_EXIT_SAFETY_HALT && strstr(e.text, path) != NULL, "%s", e.text);
+    cr_assert_eq(remove(path), 0);
+    cr_expect(shell_bed_try(&bed, 0, &e), "%s", e.text);
+}
+
+Test(shell_remote, a_node_with_a_full_disk_leaves_the_key_to_its_standby)
+{
+    start(2, true);
+    grow(1, 3);
+    start_remote(4, true);
+    SHELL_BED_UNTIL(&bed, 20, says(4, "serves another node"));
+    bed.node[0].shell->o.min_free_bytes = UINT64_C(1) << 60;
+    SHELL_BED_UNTIL(&bed, 20, !status_of(4).view.detached);
+    grow(1, 3);
+    shell_bed_stop(&bed, 4);
+    SHELL_BED_UNTIL(&bed, 20, says(0, "disk is full"));
+    cr_expect(status_of(0).view.detached);
+}

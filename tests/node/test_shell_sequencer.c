@@ -280,6 +280,20 @@ Test(sequencer, an_old_backup_signs_nothing_even_after_it_has_synced)
     cr_expect(after.vote.height == before.vote.height && after.vote.round == before.vote.round);
 }
 
+Test(sequencer, on_a_production_chain_it_signs_only_with_a_follower)
+{
+    init();
+    bed.genesis->development = false;
+    bed.genesis->profile = NODE_PROFILE_SINGLE;
+    shell_bed_start(&bed, 0);
+    cr_expect(refuses("sequencer.followers is empty"));
+    shell_bed_stop(&bed, 0);
+    wanted.follower_count = 1;
+    shell_bed_start(&bed, 0);
+    shell_bed_start(&bed, FOLLOWER);
+    run_to(3);
+}
+
 /* Runs until the follower has that block, and opens the sequencer again when its shell asks for
  * that, as node_run does.  Returns how often it asked. */
 static uint32_t recover_to(uint64_t goal)
