@@ -1,5 +1,6 @@
 #include "cli/home/guard.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -9,6 +10,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/host/file.h"
+#include "chain/batch/archive.h"
 #include "common/exit_codes.h"
 #include "home/guard_file.h"
 #include "node/signer/history.h"
@@ -91,7 +93,7 @@ static int run_new(FILE *out, FILE *err, int argc, char **argv)
         .command = "guard new",
         .usage = "usage: tandem guard new [--key NAME] [--never-signed]\n\n"
                  "An empty guard.  On a running chain the node signs from the next epoch on,\n"
-                 "unless the quorum needs it.  If the key has signed, first read\n"
+                 "even if the quorum needs it.  If the key has signed, first read\n"
                  "docs/operate/troubleshooting.md, \"Lost sign guard\".\n\n"
                  "  --never-signed  the key has signed nothing on this chain: do not wait",
         .flags = flags,
@@ -194,9 +196,46 @@ static void print_hex(FILE *out, struct td_bytes bytes)
         fprintf(out, "%02x", bytes.ptr[i]);
 }
 
-static void print_export(const struct context *c, FILE *out, const struct store_guard *store)
+static uint64_t newest_batch(const char *archive)
+{
+    char path[NODE_PATH_BYTES + 16u];
+    uint64_t newest = 0, number;
+    snprintf(path, sizeof path, "%s/batches", archive);
+    DIR *folder = opendir(path);
+    if (folder == NULL)
+        return 0;
+    for (const struct dirent *entry; (entry = readdir(folder)) != NULL;)
+        if (node_cli_number(&number, entry->d_name, newest, UINT64_MAX))
+            newest = number;
+    closedir(folder);
+    return newest;
+}
+
+/* A signer guards batches by number.  A node's record has only their hashes, but its archive has
+ * the numbers. */
+static bool find_last_batch(uint8_t out[NODE_GUARD_BATCH_BYTES], const struct context *c,
+                            const struct bft_guard *g)
+{
+    const struct bft_batch_attest *last =
+        &g->batch[(g->batch_next + BFT_GUARD_BATCHES - 1u) % BFT_GUARD_BATCHES];
+    struct node_archive_batch b;
+    char archive[NODE_PATH_BYTES];
+    node_home_archive_path(archive, &c->cli);
+    for (uint64_t number = last->height > 0 ? newest_batch(archive) : 0; number > 0; number--) {
+        if (node_archive_batch(archive, number, &b) == TD_OK &&
+            td_hash_eq(&b.hash, &last->batch_hash)) {
+            node_guard_batch_encode(out, g->era, number);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void print_export(const struct context *c, FILE *out, const struct store_guard *store,
+                         const struct bft_guard *g)
 {
     char addr[TD_ADDR_TEXT_BYTES], genesis[TD_HASH_TEXT_BYTES];
+    uint8_t batch[NODE_GUARD_BATCH_BYTES];
     td_addr_print(addr, &c->identity.validator);
     td_hash_print(genesis, &c->identity.genesis);
     fprintf(out,
@@ -205,6 +244,9 @@ static void print_export(const struct context *c, FILE *out, const struct store_
             addr, genesis, store_guard_generation(store));
     for (uint32_t i = 0, shown = 0; i < STORE_GUARD_SLOTS; i++) {
         struct td_bytes bytes = store_guard_get(store, i);
+        if (i == NODE_GUARD_SLOT_BATCH && find_last_batch(batch, c, g) &&
+            node_guard_batch_follows(batch, bytes))
+            bytes = td_bytes_of(batch, sizeof batch);
         if (bytes.len == 0)
             continue;
         fprintf(out, "%s\"%" PRIu32 "\":\"", shown++ == 0 ? "" : ",", i);
@@ -235,7 +277,7 @@ static int run_export(FILE *out, FILE *err, int argc, char **argv)
         if (code == NODE_EXIT_OK)
             code = record_of(&c, err, store, &g);
         if (code == NODE_EXIT_OK)
-            print_export(&c, out, store);
+            print_export(&c, out, store, &g);
         store_guard_close(store);
     }
     node_cli_free(&c.cli);
@@ -280,7 +322,15 @@ static int import_over(struct context *c, FILE *err, const struct node_guard_fil
                              "refused: the guard here knows a later %s than the file\n"
                              "Nothing was changed; the file is older, or the key signed twice",
                              lowered);
-    if (store_guard_put(store, in->items, in->count, &why) != TD_OK)
+    struct store_guard_item items[STORE_GUARD_SLOTS];
+    size_t count = 0;
+    /* A node hands back the number that it was once given, unless its archive has a later one. */
+    for (const struct store_guard_item *item = in->items; item < in->items + in->count; item++)
+        if (item->slot != NODE_GUARD_SLOT_BATCH ||
+            (item->bytes.len == NODE_GUARD_BATCH_BYTES &&
+             node_guard_batch_follows(item->bytes.ptr, store_guard_get(store, item->slot))))
+            items[count++] = *item;
+    if (store_guard_put(store, items, count, &why) != TD_OK)
         return node_cli_fail(&c->cli, err, NODE_EXIT_IO, "%s: %s", c->path, why.text);
     return NODE_EXIT_OK;
 }

@@ -1,6 +1,23 @@
 #include "node/signer/history.h"
 
 #include <stddef.h>
+#include <string.h>
+
+#include "base/core/codec.h"
+
+void node_guard_batch_encode(uint8_t out[NODE_GUARD_BATCH_BYTES], uint64_t era, uint64_t number)
+{
+    struct td_writer w;
+    td_writer_init(&w, out, NODE_GUARD_BATCH_BYTES);
+    td_put_u64(&w, era);
+    td_put_u64(&w, number);
+}
+
+bool node_guard_batch_follows(const uint8_t next[NODE_GUARD_BATCH_BYTES], struct td_bytes last)
+{
+    return last.len == 0 ||
+           (last.len == NODE_GUARD_BATCH_BYTES && memcmp(next, last.ptr, last.len) > 0);
+}
 
 /* Every message of `old` of the kinds that have a slot, then attestations, then batches. */
 static bool knows(const struct bft_guard *now, struct bft_signed *m)

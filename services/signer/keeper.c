@@ -6,6 +6,7 @@
 #include "consensus/digest.h"
 #include "consensus/message.h"
 #include "l1/deploy/plan.h"
+#include "node/signer/history.h"
 
 enum {
     SLOT_RECORD = 0,
@@ -13,9 +14,8 @@ enum {
     SLOT_ENTRY = 2,
     SLOT_REDO = 3,
     SLOT_OWN = 4,
-    SLOT_BATCH = 5
+    SLOT_BATCH = NODE_GUARD_SLOT_BATCH
 };
-#define BATCH_BYTES 16u
 #define OWN_BYTES (8u + 8u + 8u + TD_HASH_BYTES)
 
 struct node_keeper {
@@ -205,16 +205,13 @@ static bool node_signer_admits_unshown(struct td_bytes last)
 /* Two batches of one number cost the stake, and the guard's heights are not signed.  Fills what
  * SLOT_BATCH is to hold. */
 static bool admits_batch(const struct node_keeper *k, const struct node_signer_request *q,
-                         uint8_t next[BATCH_BYTES])
+                         uint8_t next[NODE_GUARD_BATCH_BYTES])
 {
     const struct td_bytes last = store_guard_get(k->file, SLOT_BATCH);
-    struct td_writer w;
     if (q->kind != NODE_SIGNER_BATCH)
         return node_signer_admits_unshown(last);
-    td_writer_init(&w, next, BATCH_BYTES);
-    td_put_u64(&w, k->guard.era);
-    td_put_u64(&w, q->batch.number);
-    return last.len == 0 || (last.len == BATCH_BYTES && memcmp(next, last.ptr, BATCH_BYTES) > 0);
+    node_guard_batch_encode(next, k->guard.era, q->batch.number);
+    return node_guard_batch_follows(next, last);
 }
 
 static bool shows_its_batch(const struct node_keeper *k, const struct node_signer_request *q)
@@ -247,7 +244,7 @@ static struct node_signer_answer sign_message(struct node_keeper *k,
     case BFT_GUARD_OK:
         break;
     }
-    uint8_t batch[BATCH_BYTES];
+    uint8_t batch[NODE_GUARD_BATCH_BYTES];
     if (m.kind == BFT_SIGNED_BATCH && !admits_batch(k, q, batch))
         return refuse(NODE_SIGNER_OLD);
     bft_digest_signed(&digest, &k->domain, &m);

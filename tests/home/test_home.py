@@ -219,6 +219,15 @@ class Home(unittest.TestCase):
             shown = json.loads(tandem("guard", "show", "--json", home=self.home).stdout)
             self.assertEqual(shown["vote"]["round"], 7 if round_ == 7 else 5)
 
+    def test_import_never_lowers_the_number_of_the_last_batch(self):
+        self.init()
+        self.expect(0, self.key())
+        told = json.loads(tandem("guard", "export", home=self.home).stdout)
+        for given, kept in (7, 7), (3, 7), (256, 256):
+            told["slots"]["5"] = f"0x{given:032x}"
+            self.expect(0, tandem("guard", "import", "-", home=self.home, text=json.dumps(told)))
+            self.assertEqual(int(json.loads(tandem("guard", "export", home=self.home).stdout)["slots"]["5"], 16), kept)
+
     def test_guard_refuses_strange_files(self):
         self.init()
         self.expect(0, self.key())

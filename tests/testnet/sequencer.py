@@ -85,6 +85,16 @@ class OneSequencer(Case):
         self.assertGreater(int(later["blockNumber"], 16), int(receipt["blockNumber"], 16))
 
 
+class Export(Case):
+    def test_a_nodes_guard_leaves_with_the_number_of_its_last_batch(self):
+        self.net.up_with_l1("--profile", "single", "--prover", "off", "--epoch-length", 64)
+        until("two batches", lambda: self.net.height() > 140, 300)
+        self.net.stop("processes", 0)
+        told = run(BINARY, "guard", "export", "--home", self.net.home()).json()
+        batches = sorted((self.net.home() / "data/l1/batches").glob("[0-9]" * 20))
+        self.assertIn(int(told["slots"]["5"], 16), [int(file.name) for file in batches[-2:]])
+
+
 class Reordering(Case):
     def test_a_reordering_leader_appears_in_the_metric_while_blocks_continue(self):
         self.net.up("--l1", "off", "-n", 2, "--ordering", "arrival", "--faults")
