@@ -17,10 +17,13 @@
 #include "base/core/keccak.h"
 #include "base/host/file.h"
 #include "base/host/secret.h"
+#include "base/host/text.h"
 #include "common/keys/keystore.h"
 
 #define SCHEME "pkcs11:"
 #define SLOTS_MAX 256u
+/* At its start or first login, a module may connect to its device and read all objects. */
+#define START_DEADLINE_S 30
 #define ERROR_BYTES 256u
 #define POINT_BYTES 65u /* 0x04, x and y */
 
@@ -50,8 +53,9 @@ struct node_token {
     CK_FLAGS flags;
     char serial[NODE_TOKEN_SERIAL_BYTES];
     bool has_pub, is_pin_refused;
-    atomic_bool is_pin_in_doubt; /* also read while the worker hangs */
-    char *mark;                  /* owned; see node_token_mark_refusals */
+    CK_BBOOL always_authenticates; /* the key wants the PIN for each signature */
+    atomic_bool is_pin_in_doubt;   /* also read while the worker hangs */
+    char *mark;                    /* owned; see node_token_mark_refusals */
     uint8_t pin[NODE_PASSWORD_BYTES_MAX];
     size_t pin_len;
     struct td_hash digest;
@@ -111,6 +115,27 @@ static void close_session(struct node_token *t)
     t->module = NULL;
 }
 
+/* What a module does not tell stays empty, and fits only a URI that does not ask for it. */
+static bool is_named_module(struct node_token *t, CK_FUNCTION_LIST *module)
+{
+    CK_INFO info = {0};
+    const char *wanted = p11_kit_uri_get_module_name(t->uri);
+    char *name = p11_kit_module_get_name(module);
+    const bool has_name = wanted == NULL || (name != NULL && strcmp(name, wanted) == 0);
+    free(name);
+    (void)module->C_GetInfo(&info);
+    return has_name && p11_kit_uri_match_module_info(t->uri, &info) == 1;
+}
+
+static bool is_named_slot(struct node_token *t, CK_FUNCTION_LIST *module, CK_SLOT_ID slot)
+{
+    CK_SLOT_INFO info = {0};
+    const CK_SLOT_ID wanted = p11_kit_uri_get_slot_id(t->uri);
+    (void)module->C_GetSlotInfo(slot, &info);
+    return (wanted == (CK_SLOT_ID)-1 || wanted == slot) &&
+           p11_kit_uri_match_slot_info(t->uri, &info) == 1;
+}
+
 static enum td_error open_session(struct node_token *t)
 {
     CK_FUNCTION_LIST *module = NULL;
@@ -123,10 +148,11 @@ static enum td_error open_session(struct node_token *t)
     for (CK_FUNCTION_LIST **m = t->modules; *m != NULL; m++) {
         CK_ULONG count = SLOTS_MAX;
         CK_TOKEN_INFO info;
-        if ((*m)->C_GetSlotList(CK_TRUE, slots, &count) != CKR_OK)
+        if (!is_named_module(t, *m) || (*m)->C_GetSlotList(CK_TRUE, slots, &count) != CKR_OK)
             continue;
         for (CK_ULONG i = 0; i < count; i++) {
-            if ((*m)->C_GetTokenInfo(slots[i], &info) != CKR_OK ||
+            if (!is_named_slot(t, *m, slots[i]) ||
+                (*m)->C_GetTokenInfo(slots[i], &info) != CKR_OK ||
                 (info.flags & CKF_TOKEN_INITIALIZED) == 0 ||
                 p11_kit_uri_match_token_info(t->uri, &info) != 1)
                 continue;
@@ -142,7 +168,10 @@ static enum td_error open_session(struct node_token *t)
     if (matches > 1) /* the PIN would be tried on a stranger */
         return fail(t, TD_E_MALFORMED, "%u tokens match; add token=LABEL or serial=NUMBER",
                     matches);
-    const CK_RV rv = module->C_OpenSession(slot, CKF_SERIAL_SESSION, NULL, NULL, &t->session);
+    CK_RV rv = module->C_OpenSession(slot, CKF_SERIAL_SESSION, NULL, NULL, &t->session);
+    if (rv != CKR_OK) /* CloudHSM has no read-only sessions, and a protected token no others */
+        rv = module->C_OpenSession(slot, CKF_SERIAL_SESSION | CKF_RW_SESSION, NULL, NULL,
+                                   &t->session);
     if (rv != CKR_OK)
         return fail_call(t, "C_OpenSession", rv);
     t->module = module;
@@ -210,7 +239,7 @@ static enum td_error read_token(struct node_token *t)
     return err == TD_E_NOTFOUND ? TD_OK : err;
 }
 
-static enum td_error log_in(struct node_token *t)
+static enum td_error present_pin(struct node_token *t, CK_USER_TYPE user)
 {
     if (t->is_pin_refused)
         return fail(t, TD_E_RANGE, "the token has refused this PIN, so it is not tried again");
@@ -218,12 +247,13 @@ static enum td_error log_in(struct node_token *t)
         return fail(t, TD_E_RANGE,
                     "the token is locked, or has one attempt left; log in with its own tools");
     atomic_store(&t->is_pin_in_doubt, true);
-    const CK_RV rv = t->module->C_Login(t->session, CKU_USER, t->pin, t->pin_len);
+    const CK_RV rv = t->module->C_Login(t->session, user, t->pin, t->pin_len);
     t->is_pin_refused = rv == CKR_PIN_INCORRECT || rv == CKR_PIN_INVALID ||
                         rv == CKR_PIN_LEN_RANGE || rv == CKR_PIN_EXPIRED || rv == CKR_PIN_LOCKED;
     const bool is_outage = rv == CKR_DEVICE_REMOVED || rv == CKR_DEVICE_ERROR ||
                            rv == CKR_TOKEN_NOT_PRESENT || rv == CKR_SESSION_CLOSED ||
-                           rv == CKR_SESSION_HANDLE_INVALID;
+                           rv == CKR_SESSION_HANDLE_INVALID || rv == CKR_SESSION_COUNT ||
+                           rv == CKR_DEVICE_MEMORY;
     atomic_store(&t->is_pin_in_doubt,
                  !is_outage && rv != CKR_OK && rv != CKR_USER_ALREADY_LOGGED_IN);
     if (t->is_pin_refused && t->mark != NULL) /* it has been changed in the token */
@@ -233,8 +263,35 @@ static enum td_error log_in(struct node_token *t)
         return fail(t, TD_E_SIGNATURE, "the token refuses the PIN: %s", p11_kit_strerror(rv));
     if (rv != CKR_OK && rv != CKR_USER_ALREADY_LOGGED_IN)
         return fail_call(t, "C_Login", rv);
-    const enum td_error err = t->has_pub ? TD_OK : read_public_key(t);
-    return err == TD_OK ? find_object(t, CKO_PRIVATE_KEY, &t->key) : err;
+    return TD_OK;
+}
+
+static enum td_error log_in(struct node_token *t)
+{
+    CK_ATTRIBUTE always = {CKA_ALWAYS_AUTHENTICATE, &t->always_authenticates,
+                           sizeof t->always_authenticates};
+    /* A keystore's password is tried in several forms, but here each would cost an attempt. */
+    if (t->pin_len == 0 && (t->flags & CKF_LOGIN_REQUIRED) != 0)
+        return fail(t, TD_E_RANGE,
+                    "the PIN is empty, and was not tried; only a file's first line counts");
+    if (td_text_trim(td_bytes_of(t->pin, t->pin_len)).len != t->pin_len)
+        return fail(t, TD_E_RANGE, "the PIN has white space around it, and was not tried");
+    enum td_error err = present_pin(t, CKU_USER);
+    if (err == TD_OK && !t->has_pub)
+        err = read_public_key(t);
+    if (err == TD_OK)
+        err = find_object(t, CKO_PRIVATE_KEY, &t->key);
+    if (err == TD_OK && t->module->C_GetAttributeValue(t->session, t->key, &always, 1) != CKR_OK)
+        t->always_authenticates = CK_FALSE;
+    return err;
+}
+
+/* An earlier session may have expired, also while somebody typed the PIN. */
+static enum td_error renew_session(struct node_token *t)
+{
+    t->key = CK_INVALID_HANDLE;
+    const enum td_error err = open_session(t);
+    return err == TD_OK ? log_in(t) : err;
 }
 
 static enum td_error sign_once(struct node_token *t)
@@ -242,6 +299,10 @@ static enum td_error sign_once(struct node_token *t)
     CK_MECHANISM mechanism = {CKM_ECDSA, NULL, 0};
     CK_ULONG len = sizeof t->signature;
     CK_RV rv = t->module->C_SignInit(t->session, &mechanism, t->key);
+    const enum td_error err =
+        rv == CKR_OK && t->always_authenticates ? present_pin(t, CKU_CONTEXT_SPECIFIC) : TD_OK;
+    if (err != TD_OK)
+        return err;
     if (rv == CKR_OK)
         rv = t->module->C_Sign(t->session, t->digest.b, TD_HASH_BYTES, t->signature, &len);
     if (rv != CKR_OK)
@@ -255,11 +316,14 @@ static enum td_error sign(struct node_token *t)
 {
     if (t->module != NULL && t->key != CK_INVALID_HANDLE && sign_once(t) == TD_OK)
         return TD_OK;
-    t->key = CK_INVALID_HANDLE;
-    enum td_error err = open_session(t);
-    if (err == TD_OK)
-        err = log_in(t);
+    const enum td_error err = renew_session(t);
     return err == TD_OK ? sign_once(t) : err;
+}
+
+static enum td_error leave(struct node_token *t)
+{
+    close_session(t);
+    return TD_OK;
 }
 
 static void *run_worker(void *arg)
@@ -270,16 +334,6 @@ static void *run_worker(void *arg)
 }
 
 /* ---- callers */
-
-/* The module's destructors would wait for the call that hangs. */
-static void exit_at_once(int status, void *arg)
-{
-    const struct node_token *t = arg;
-    if (!t->is_running)
-        return;
-    (void)fflush(NULL);
-    _exit(status);
-}
 
 /* Takes t->lock.  Returns false, without it, while an earlier call still hangs. */
 static bool begin_use(struct node_token *t)
@@ -293,7 +347,8 @@ static bool begin_use(struct node_token *t)
 }
 
 /* The caller holds t->lock. */
-static enum td_error run(struct node_token *t, enum td_error (*work)(struct node_token *t))
+static enum td_error run(struct node_token *t, enum td_error (*work)(struct node_token *t),
+                         int deadline_s)
 {
     sigset_t all, before;
     struct timespec deadline;
@@ -303,19 +358,42 @@ static enum td_error run(struct node_token *t, enum td_error (*work)(struct node
     t->is_running = pthread_create(&t->worker, NULL, run_worker, t) == 0;
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     (void)clock_gettime(CLOCK_MONOTONIC, &deadline);
-    deadline.tv_sec += NODE_TOKEN_DEADLINE_S;
+    deadline.tv_sec += deadline_s;
     if (!t->is_running) {
         t->result = fail(t, TD_E_BUSY, "the system refuses a thread for the token");
     } else if (pthread_clockjoin_np(t->worker, NULL, CLOCK_MONOTONIC, &deadline) != 0) {
         (void)snprintf(t->error, sizeof t->error, "the token has not answered for %d s",
-                       NODE_TOKEN_DEADLINE_S);
-        (void)on_exit(exit_at_once, t);
+                       deadline_s);
         return TD_E_BUSY;
     }
     t->is_running = false;
     if (t->result != TD_OK)
         memcpy(t->error, t->reason, sizeof t->error);
     return t->result == TD_E_NOTFOUND ? TD_E_MALFORMED : t->result;
+}
+
+/* A device keeps a session that nobody closes, and has few.  The module's destructors would wait
+ * for a call that hangs. */
+static void end_at_exit(int status, void *arg)
+{
+    struct node_token *t = arg;
+    if (begin_use(t)) {
+        if (t->module != NULL)
+            (void)!run(t, leave, NODE_TOKEN_DEADLINE_S);
+        pthread_mutex_unlock(&t->lock);
+    }
+    if (!t->is_running)
+        return;
+    (void)fflush(NULL);
+    _exit(status);
+}
+
+/* Handlers run in reverse, so this one precedes the destructors that the work has registered. */
+static enum td_error run_start(struct node_token *t, enum td_error (*work)(struct node_token *t))
+{
+    const enum td_error err = run(t, work, START_DEADLINE_S);
+    (void)on_exit(end_at_exit, t);
+    return err;
 }
 
 static enum td_error sign_digest(struct td_secp_token *base, const struct td_hash *digest,
@@ -325,7 +403,7 @@ static enum td_error sign_digest(struct td_secp_token *base, const struct td_has
     if (!begin_use(t))
         return TD_E_BUSY;
     t->digest = *digest;
-    const enum td_error err = run(t, sign);
+    const enum td_error err = run(t, sign, NODE_TOKEN_DEADLINE_S);
     if (err == TD_OK) {
         memcpy(out, t->signature, TD_SIG_BYTES);
         /* This is the reason if td_secp_sign fails now. */
@@ -354,17 +432,29 @@ static struct node_token *token_of(const char *uri)
     return t;
 }
 
+/* p11-kit keeps other attributes of the query for vendors, and a key has no other type. */
+static bool has_idle_attribute(const struct node_token *t)
+{
+    const CK_ATTRIBUTE *type = p11_kit_uri_get_attribute(t->uri, CKA_CLASS);
+    const CK_OBJECT_CLASS *class = type != NULL ? type->pValue : NULL;
+    for (const char *at = strchr(t->text, '?'); at != NULL; at = strpbrk(at + 1, "&;"))
+        if (at[1] != '\0' && strncmp(at + 1, "module-path=", 12) != 0 &&
+            strncmp(at + 1, "module-name=", 12) != 0)
+            return true;
+    return class != NULL && *class != CKO_PRIVATE_KEY && *class != CKO_PUBLIC_KEY;
+}
+
 static enum td_error parse_and_read(struct node_token *t)
 {
     p11_kit_be_quiet();
     const int parsed = p11_kit_uri_parse(t->text, P11_KIT_URI_FOR_ANY, t->uri);
     if (parsed != P11_KIT_URI_OK)
         return fail(t, TD_E_MALFORMED, "%s", p11_kit_uri_message(parsed));
-    if (p11_kit_uri_any_unrecognized(t->uri) != 0)
-        return fail(t, TD_E_MALFORMED,
-                    "the URI has an unknown attribute; use token, object and id");
     if (p11_kit_uri_get_pin_value(t->uri) != NULL || p11_kit_uri_get_pin_source(t->uri) != NULL)
         return fail(t, TD_E_MALFORMED, "the PIN belongs in the password file, and not in the URI");
+    if (p11_kit_uri_any_unrecognized(t->uri) != 0 || has_idle_attribute(t))
+        return fail(t, TD_E_MALFORMED,
+                    "the URI has an unknown attribute; use token, object and id");
     return read_token(t);
 }
 
@@ -373,7 +463,7 @@ enum td_error node_token_find(struct node_token **out, const char *uri)
     struct node_token *t = *out = token_of(uri);
     if (!begin_use(t))
         return TD_E_BUSY;
-    const enum td_error err = t->has_pub ? TD_OK : run(t, parse_and_read);
+    const enum td_error err = t->has_pub ? TD_OK : run_start(t, parse_and_read);
     pthread_mutex_unlock(&t->lock);
     return err;
 }
@@ -402,12 +492,13 @@ enum td_error node_token_open(struct node_token *t, struct td_bytes pin, struct 
     if (pin.len != t->pin_len || !td_secret_eq(pin.ptr, t->pin, pin.len))
         t->is_pin_refused = false;
     memcpy(t->pin, pin.ptr, t->pin_len = pin.len);
-    const enum td_error err = t->module != NULL ? run(t, log_in) : TD_OK;
+    const enum td_error err = run_start(t, renew_session);
     pthread_mutex_unlock(&t->lock);
     if (err != TD_OK)
         return err;
     td_keccak256(&digest, TRIAL, sizeof TRIAL - 1u);
     const enum td_error signing = td_secp_sign(t->secp, &key, &digest, &sig);
+    (void)on_exit(end_at_exit, t); /* a first signature may have registered more */
     if (signing == TD_OK)
         *out = key;
     return signing;

@@ -7,7 +7,7 @@
  * 1. The URI must match one token, and in it one public key and one private key.
  * 2. A module may block for good, so each use runs on a thread of its own and has a deadline.
  * 3. A PIN that the token has refused is not tried again, and none is tried on the last attempt.
- * 4. A token lives until the process ends.  Any thread may use it.
+ * 4. A token lives until the process ends, which closes its session.  Any thread may use it.
  *
  * Functions that fail leave the reason in node_token_error. */
 #pragma once

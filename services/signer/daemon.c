@@ -154,6 +154,7 @@ static int serve(struct daemon *d)
                                                  .nodes = d->nodes,
                                                  .node_count = d->node_count,
                                                  .host = host,
+                                                 .block_interval_ms = d->genesis.block_interval_ms,
                                                  .log = &d->log,
                                                  .clock = td_clock_system()};
     if (p2p_socket_parse(address, host, &options.port))

@@ -20,6 +20,9 @@
 #define ORIGIN_BYTES 16u
 #define IDLE_NS (6u * NODE_SIGNER_LEASE_NS)
 #define WARN_EVERY_NS UINT64_C(10000000000)
+#define BLOCK_SIGNATURES 3u   /* vote, commit vote and attestation */
+#define PACE_SIGNATURES 32u   /* in one mean, so that a single slow sync is no warning */
+#define PACE_BLOCK_MS_MIN 60u /* where blocks follow each other at once */
 
 struct session {
     struct node_signer_server *server;
@@ -39,7 +42,9 @@ struct node_signer_server {
     uint32_t accepted; /* since the listener last rested */
     struct session sessions[SESSIONS_MAX], *attached;
     bool failed;
-    uint64_t stranger_warned_ns, refusal_warned_ns;
+    uint64_t stranger_warned_ns, refusal_warned_ns, pace_warned_ns;
+    uint64_t signing_ns; /* of the last `signatures` */
+    uint32_t signatures;
     uint8_t frame[NODE_SIGNER_FRAME_BYTES];
 };
 
@@ -98,6 +103,28 @@ static void report_refusal(const struct session *c, enum node_signer_refusal ref
                                           .hint = "nothing was signed; look at that node's log",
                                           .fields = fields,
                                           .field_count = 3});
+}
+
+static void note_pace(struct node_signer_server *s, uint64_t took_ns)
+{
+    s->signing_ns += took_ns;
+    if (++s->signatures < PACE_SIGNATURES)
+        return;
+    const uint64_t mean_ms = s->signing_ns / PACE_SIGNATURES / 1000000u;
+    const uint64_t interval_ms = s->o.block_interval_ms;
+    const uint64_t limit_ms =
+        (interval_ms > 0 ? interval_ms : PACE_BLOCK_MS_MIN) / BLOCK_SIGNATURES;
+    const struct td_log_field fields[] = {TD_LOG_U64("signature_ms", mean_ms),
+                                          TD_LOG_U64("limit_ms", limit_ms)};
+    s->signing_ns = s->signatures = 0;
+    if (mean_ms > limit_ms && may_warn(s, &s->pace_warned_ns))
+        td_log_put(s->o.log, &(struct td_log_event){.level = TD_LOG_WARN,
+                                                    .mod = "signer",
+                                                    .msg = "signing is too slow for this chain",
+                                                    .code = NODE_T_SIGNER_SLOW,
+                                                    .hint = "use a faster token or disk",
+                                                    .fields = fields,
+                                                    .field_count = 2});
 }
 
 static void stop(struct node_signer_server *s, const struct store_error *error)
@@ -196,6 +223,7 @@ static void on_frame(void *ctx, struct td_bytes body)
     struct node_signer_request request = {0};
     struct node_signer_answer answer = {.kind = NODE_SIGNER_REFUSED};
     struct store_error error;
+    const uint64_t began_ns = now_ns(s);
     if (s->failed)
         return;
     if (!c->listed) {
@@ -208,6 +236,8 @@ static void on_frame(void *ctx, struct td_bytes body)
         stop(s, &error);
         return;
     }
+    if (answer.kind == NODE_SIGNER_SIGNATURE)
+        note_pace(s, now_ns(s) - began_ns);
     note(c, &request, &answer);
     p2p_channel_send(c->channel,
                      td_bytes_of(s->frame, node_signer_answer_encode(s->frame, &answer)));

@@ -28,6 +28,7 @@ struct node_signer_server_options {
     uint32_t node_count;
     const char *host;
     uint16_t port;
+    uint64_t block_interval_ms; /* the chain's */
     const struct td_log *log;
     struct td_clock clock;
 };

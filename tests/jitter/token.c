@@ -3,8 +3,12 @@
  *
  *     s  a signature takes 20 ms       h  it never ends
  *     r  the token is removed          w  a signature is wrong
+ *     l  a login never ends            c  a signature crawls for 100 ms
+ *     b  its beginning takes 7 s       f  all its sessions are taken
+ *     o  only read-write sessions      p  it is protected against writes
+ *     e  a session expires after each signature
  *
- * Each login adds a byte to the file $TOKEN_LOGINS. */
+ * Each login adds a dot to the file $TOKEN_LOGINS, and each closed session a dash. */
 #define _POSIX_C_SOURCE 200809L
 #include <dlfcn.h>
 #include <p11-kit/pkcs11.h>
@@ -24,6 +28,35 @@ static int fault(void)
     return letter;
 }
 
+static void note(char what)
+{
+    FILE *file = fopen(getenv("TOKEN_LOGINS"), "ae");
+    if (file == NULL || fputc(what, file) == EOF || fclose(file) != 0)
+        abort();
+}
+
+static CK_RV begin(void *arguments)
+{
+    if (fault() == 'b')
+        sleep(7);
+    return real->C_Initialize(arguments);
+}
+
+static CK_RV open_session(CK_SLOT_ID slot, CK_FLAGS flags, void *data, CK_NOTIFY notify,
+                          CK_SESSION_HANDLE *out)
+{
+    const bool writes = (flags & CKF_RW_SESSION) != 0;
+    if (fault() == (writes ? 'p' : 'o'))
+        return writes ? CKR_TOKEN_WRITE_PROTECTED : CKR_FUNCTION_FAILED;
+    return real->C_OpenSession(slot, flags, data, notify, out);
+}
+
+static CK_RV close_session(CK_SESSION_HANDLE session)
+{
+    note('-');
+    return real->C_CloseSession(session);
+}
+
 static CK_RV list_slots(CK_BBOOL present, CK_SLOT_ID *slots, CK_ULONG *count)
 {
     if (fault() != 'r')
@@ -34,9 +67,9 @@ static CK_RV list_slots(CK_BBOOL present, CK_SLOT_ID *slots, CK_ULONG *count)
 
 static CK_RV log_in(CK_SESSION_HANDLE session, CK_USER_TYPE user, CK_BYTE *pin, CK_ULONG len)
 {
-    FILE *file = fopen(getenv("TOKEN_LOGINS"), "ae");
-    if (file == NULL || fputc('.', file) == EOF || fclose(file) != 0)
-        abort();
+    if (fault() == 'f')
+        return CKR_SESSION_COUNT;
+    note('.');
     while (fault() == 'l')
         sleep(1);
     return real->C_Login(session, user, pin, len);
@@ -50,9 +83,11 @@ static CK_RV sign(CK_SESSION_HANDLE session, CK_BYTE *data, CK_ULONG len, CK_BYT
         return CKR_DEVICE_REMOVED;
     while (letter == 'h' && fault() == 'h')
         sleep(1);
-    if (letter == 's')
-        (void)nanosleep(&(struct timespec){.tv_nsec = 20000000}, NULL);
+    if (letter == 's' || letter == 'c')
+        (void)nanosleep(&(struct timespec){.tv_nsec = letter == 's' ? 20000000 : 100000000}, NULL);
     const CK_RV rv = real->C_Sign(session, data, len, out, out_len);
+    if (letter == 'e')
+        (void)real->C_CloseSession(session);
     if (letter == 'w')
         out[40] ^= 1u;
     return rv;
@@ -68,6 +103,9 @@ CK_RV C_GetFunctionList(CK_FUNCTION_LIST **out)
         return CKR_GENERAL_ERROR;
     own = *real;
     own.C_GetFunctionList = C_GetFunctionList;
+    own.C_Initialize = begin;
+    own.C_OpenSession = open_session;
+    own.C_CloseSession = close_session;
     own.C_GetSlotList = list_slots;
     own.C_Login = log_in;
     own.C_Sign = sign;

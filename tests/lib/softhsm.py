@@ -29,10 +29,10 @@ class SoftHsm:
     def uri(self, name):
         return f"pkcs11:token=tandem;object={name}?module-path={self.module}"
 
-    def generate(self, name, curve="secp256k1") -> str:
+    def generate(self, name, curve="secp256k1", *flags) -> str:
         self.keys += 1
         run("pkcs11-tool", "--module", MODULE, "--token-label", "tandem", "--pin", PIN, "--keypairgen", "--key-type",
-            f"EC:{curve}", "--label", name, "--id", f"{self.keys:02x}")
+            f"EC:{curve}", "--label", name, "--id", f"{self.keys:02x}", *flags)
         return self.uri(name)
 
     def put(self, name, key) -> str:
@@ -45,8 +45,11 @@ class SoftHsm:
         return self.uri(name)
 
     def fault(self, name=""):
-        """One of slow, hanging, late (with a login), removed and wrong; or none."""
+        """A word that begins with a letter of tests/jitter/token.c, or none."""
         (self.folder / "fault").write_text(name)
 
     def logins(self) -> int:
-        return (self.folder / "logins").stat().st_size
+        return (self.folder / "logins").read_text().count(".")
+
+    def has_session(self) -> bool:
+        return (self.folder / "logins").read_text().endswith(".")

@@ -3,6 +3,7 @@
 import os
 import pathlib
 import re
+import shutil
 import signal
 import sys
 import unittest
@@ -14,12 +15,19 @@ from tests.lib.paths import scratch, secret
 from tests.lib.simulator import enter_simulator
 from tests.lib.softhsm import PIN, SoftHsm
 from tools.lib.abi import ETHER
-from tools.lib.process import run
+from tools.lib.ports import free_address
+from tools.lib.process import Process, run
 from tools.lib.waiting import until
 from tools.lib.wallet import Key
 
 FAULTY, TANDEM = (pathlib.Path(word).resolve() for word in sys.argv[-2:])
 KEY = "0x" + "5a" * 32
+# The fault of tests/jitter/token.c, the flags that make the key, and who has that habit.
+HABITS = (("only read-write", (), "AWS CloudHSM with SDK 5"),
+          ("protected", (), "any write-protected token"),
+          ("expiring", (), "YubiHSM 2, with an idle session"),
+          ("beginning slowly", (), "a module that first reads all objects"),
+          ("", ("--always-auth",), "the signature key of a PIV card"))
 
 
 class WithToken(unittest.TestCase):
@@ -61,6 +69,48 @@ class Keys(WithToken):
         self.hsm.add_token()
         self.assertIn("2 tokens match", self.account(self.uri, code=78))
         self.assertEqual(self.hsm.logins(), 0)
+
+    def test_every_attribute_of_the_uri_holds_or_is_refused(self):
+        for attribute in ("slot-id=7", "slot-description=back", "slot-manufacturer=other", "library-manufacturer=other",
+                          "library-description=other", "library-version=99.9"):
+            self.assertIn("no such token", self.account(self.uri.replace("?", f";{attribute}?"), code=69))
+        self.assertIn("no such token", self.account(self.uri + "&module-name=other", code=69))
+        for uri in self.uri + "&slot-id=7", self.uri.replace("?", ";type=cert?"):
+            self.assertIn("unknown attribute", self.account(uri, code=78))
+        self.assertEqual(self.hsm.logins(), 0)
+        slot = int(re.search(r"^Slot (\d+)", run("softhsm2-util", "--show-slots").stdout, re.M)[1])
+        self.account(self.uri.replace("?", f";slot-id={slot};library-manufacturer=SoftHSM;type=private?"))
+
+    def test_a_pin_that_cannot_be_meant_costs_no_attempt(self):
+        for name, text in ("empty", "\n"), ("space", f"{PIN} \n"):
+            self.assertIn(name, self.account(self.uri, secret(self.folder / f"pin{len(text)}", text), code=77))
+        self.assertEqual(self.hsm.logins(), 0)
+        self.account(self.uri)
+
+    def test_a_token_without_a_free_session_has_not_refused_the_pin(self):
+        self.hsm.fault("full")
+        self.account(self.uri, code=69)
+        self.hsm.fault()
+        self.account(self.uri)
+        self.assertFalse(self.hsm.has_session())
+
+    def test_a_signer_copes_with_the_habits_of_real_tokens(self):
+        genesis = self.folder / "genesis.json"
+        self.tandem("genesis", "new", "--profile", "development", "--no-l1", "--genesis", genesis)
+        for number, (fault, flags, who) in enumerate(HABITS):
+            with self.subTest(who):
+                self.home, uri = self.folder / f"signer{number}", self.hsm.generate(f"k{number}", "secp256k1", *flags)
+                self.hsm.fault(fault)
+                self.tandem("init", "--validator", "--genesis", genesis, "--node", "ab" * 32, "--signer.keystore", uri,
+                            "--signer.password_file", self.hsm.pin, "--signer.listen", free_address())
+                final = shutil.copy(genesis, self.folder / "final.json")
+                self.tandem("genesis", "add-validator", self.home / "registration.json", "--genesis", final)
+                self.tandem("init", "--genesis", final)
+                self.tandem("guard", "new", "--never-signed")
+                with Process(TANDEM, "signer", "--home", self.home) as signer:
+                    signer.says("signer ready")
+                    self.assertEqual(signer.stop(), 0)
+                self.assertFalse(self.hsm.has_session())
 
     def test_a_pin_in_the_uri_is_refused_and_not_shown(self):
         for uri in f"{self.uri}&pin-value={PIN}", self.uri.replace("?", f";pin-value={PIN}?"):
@@ -156,6 +206,13 @@ class Networks(WithToken):
         self.net.stop("processes", 0)
         said = self.net.run_at(0, "start", "--signer.remote=", "--signer.keystore", self.hsm.uri("n0"), code=78).text()
         self.assertIn("tandem signer", said)
+
+    def test_a_signer_warns_of_a_token_that_is_too_slow_for_the_chain(self):
+        self.net.up("--l1", "off", "--signers", "n0,n1,n2,n3", "--faults", "--block-interval", 250)
+        signer = self.move_keys()[0]
+        self.hsm.fault("crawling")
+        signer.says("code=T6004")
+        self.grow()
 
     def test_a_withdrawal_is_settled_and_a_lost_transaction_sent_again_unchanged(self):
         net, uri = self.net, self.hsm.put("account", KEY)
