@@ -155,6 +155,43 @@ static int plan_owner(struct node_init *n, const struct node_genesis *g)
         "the account that pays `tandem validator join` is the owner");
 }
 
+/* An owner that was chosen once must not fall back to the L1 account when --owner is left out. */
+static struct td_addr choose_owner(const struct node_init *n)
+{
+    struct node_registration old;
+    char path[NODE_PATH_BYTES], why[NODE_REGISTRATION_WHY_BYTES];
+    const struct node_genesis_validator *v =
+        node_genesis_validator(&n->given->genesis, &n->key.addr);
+    node_cli_home_path(path, n->cli, "registration.json");
+    if (!td_addr_is_zero(&n->owner))
+        return n->owner;
+    if (node_registration_read(&old, path, why) && !td_addr_is_zero(&old.validator.owner) &&
+        td_addr_eq(&old.validator.member.addr, &n->key.addr))
+        return old.validator.owner;
+    return v != NULL && !td_addr_is_zero(&v->owner) ? v->owner : n->account;
+}
+
+static bool is_hot(const struct node_init *n, const struct td_addr *addr)
+{
+    char path[NODE_PATH_BYTES];
+    struct node_key_file account;
+    node_cli_path(path, n->cli, NODE_OPT_L1_KEYSTORE, L1_KEY_FILE);
+    node_home_key_look(&account, path);
+    return (n->has_key && td_addr_eq(addr, &n->key.addr)) ||
+           (account.readable && td_addr_eq(addr, &account.addr));
+}
+
+/* The owner can never be changed, and whoever takes the machine takes every key of the home. */
+static int check_owner_is_cold(const struct node_init *n)
+{
+    const struct td_addr owner = choose_owner(n);
+    return !td_addr_is_zero(&owner) && !is_hot(n, &owner)
+               ? NODE_EXIT_OK
+               : NODE_INIT_FAIL(n, NODE_EXIT_USAGE,
+                                "on a production chain, no key of this home may own the stake\n"
+                                "Name an account whose key is elsewhere: --owner ADDRESS");
+}
+
 /* A mistyped password must not get into tandem.toml, nor encrypt an account that is then funded. */
 static int check_existing_key(struct node_init *n)
 {
@@ -181,6 +218,8 @@ int node_init_plan_keys(struct node_init *n)
             "a registration takes the validator key, and a --genesis that `tandem "
             "genesis new` made");
     int code = n->flags.owner == NULL ? NODE_EXIT_OK : plan_owner(n, g);
+    if (code == NODE_EXIT_OK && l1 && wants_registration(n) && !g->development)
+        code = check_owner_is_cold(n);
     if (code != NODE_EXIT_OK)
         return code;
     if (strcmp(node_init_option(n, NODE_OPT_NODE_ROLE), "validator") != 0)
@@ -286,28 +325,13 @@ static int describe_node(const struct node_init *n, struct node_genesis_validato
     return NODE_EXIT_OK;
 }
 
-/* An owner that was chosen once must not fall back to the L1 account when --owner is left out. */
-static struct td_addr choose_owner(const struct node_init *n, const char *path)
-{
-    struct node_registration old;
-    char why[NODE_REGISTRATION_WHY_BYTES];
-    const struct node_genesis_validator *v =
-        node_genesis_validator(&n->given->genesis, &n->key.addr);
-    if (!td_addr_is_zero(&n->owner))
-        return n->owner;
-    if (node_registration_read(&old, path, why) && !td_addr_is_zero(&old.validator.owner) &&
-        td_addr_eq(&old.validator.member.addr, &n->key.addr))
-        return old.validator.owner;
-    return v != NULL && !td_addr_is_zero(&v->owner) ? v->owner : n->account;
-}
-
 static int make_registration(struct node_init *n)
 {
     struct node_registration r = {.chain_id = 0};
     struct td_secp_key secret;
     char path[NODE_PATH_BYTES];
     node_cli_home_path(path, n->cli, "registration.json");
-    r.validator.owner = choose_owner(n, path);
+    r.validator.owner = choose_owner(n);
     int code = describe_node(n, &r.validator);
     if (code == NODE_EXIT_OK)
         code = unlock(n, &secret);

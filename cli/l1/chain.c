@@ -19,6 +19,7 @@ static const char USAGE[] =
     "  --data MODE       rollup (the default), or validium with\n"
     "  --committee LIST  up to 16 addresses with commas; or development\n"
     "  --admission ADDR  admits validators; with one sequencer appoints it (else the sender)\n"
+    "  --open            accept that anybody can buy a production chain's quorum\n"
     "  --stake-unit AMT  the stake that weighs 1 (1ether)\n"
     "  --inbox-rate GAS  of requests a second that pays no surcharge, 5000 to 32000\n"
     "  --fund AMT        for the L1 account of each validator\n"
@@ -66,6 +67,7 @@ static int create(FILE *out, FILE *err, int argc, char **argv)
                                           {"--data", NULL, &c->choices.data},
                                           {"--committee", NULL, &c->choices.committee},
                                           {"--admission", NULL, &c->choices.admission},
+                                          {"--open", &c->open, NULL},
                                           {"--stake-unit", NULL, &c->unit},
                                           {"--inbox-rate", NULL, &c->choices.inbox_rate},
                                           {"--fund", NULL, &c->gift},

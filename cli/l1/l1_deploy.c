@@ -202,15 +202,15 @@ static void warn_of_governor(struct deploying *d)
                       "cannot check that the governor is a contract: %s", l1_rpc_why(c->rpc));
 }
 
-/* A script gets the warnings and goes on. */
+/* The council of a factory's chain is the bridge's. */
 static int confirm_risks(struct deploying *d)
 {
     const struct l1_command *c = d->c;
     const struct td_addr gatekeeper = node_l1_gatekeeper(&d->in);
-    const bool unguarded = c->choices.council == NULL && !c->no_council;
+    const bool unguarded = !c->by_factory && c->choices.council == NULL && !c->no_council;
     const bool for_sale = td_addr_is_zero(&gatekeeper) && !c->open;
     char answer[8] = "";
-    if (c->genesis.development || c->by_factory || (!unguarded && !for_sale))
+    if (c->genesis.development || (!unguarded && !for_sale))
         return NODE_EXIT_OK;
     if (unguarded)
         node_cli_warn(&c->prover.cli, c->prover.err,
@@ -220,8 +220,10 @@ static int confirm_risks(struct deploying *d)
         node_cli_warn(&c->prover.cli, c->prover.err,
                       "without a gatekeeper, a stranger can buy the quorum in about 46 "
                       "days\nName one with --admission ADDR, or accept that with --open");
-    if (c->dry_run || isatty(STDIN_FILENO) != 1 || isatty(fileno(c->prover.err)) != 1)
+    if (c->dry_run)
         return NODE_EXIT_OK;
+    if (isatty(STDIN_FILENO) != 1 || isatty(fileno(c->prover.err)) != 1)
+        return fail(d, NODE_EXIT_USAGE, "nothing was sent: this is no terminal to ask at");
     fputs("Type yes to deploy: ", c->prover.err);
     return fgets(answer, sizeof answer, stdin) != NULL && strcmp(answer, "yes\n") == 0
                ? NODE_EXIT_OK
@@ -267,7 +269,7 @@ static int deploy(struct deploying *d)
         code = d->c->by_factory ? plan_in_factory(d) : make_plan(d);
     if (code == NODE_EXIT_OK) {
         warn_of_governor(d);
-        code = confirm_risks(d);
+        code = earlier ? NODE_EXIT_OK : confirm_risks(d);
     }
     if (code != NODE_EXIT_OK)
         return code;

@@ -153,7 +153,7 @@ class Draft(Case):
     def test_add_validator(self):
         self.assertExit(0, *NEW, *L1)
         homes = [self.register(f"v{i}", "--address", f"127.0.0.1:{4000 + i}", "--node.name", f"Zürich {i}",
-                               *(["--owner", BOB] if i else [])) for i in range(4)]
+                               "--owner", BOB if i else ALICE) for i in range(4)]
         files = [f"v{i}/registration.json" for i in range(4)]
         self.assertExit(0, "genesis", "add-validator", *files[:3], "--stake", "32ether", says="at least 4")
         self.assertExit(78, "genesis", "check", says="at least 4")
@@ -164,7 +164,7 @@ class Draft(Case):
             v = listed[f"Zürich {i}"]
             self.assertEqual((v["address"], v["transport"], v["port"], v["stake"], v["owner"]),
                              (home["validator"].lower(), "0x" + home["transport"], 4000 + i, 32 if i < 3 else 1,
-                              BOB if i else home["l1Account"]))
+                              BOB if i else ALICE))
         checked = self.json("genesis", "check", "genesis.json")
         self.assertEqual(self.json("init", "--home", "v1", "--genesis", "genesis.json")["genesis"], checked["hash"])
         self.assertEqual(self.json("guard", "show", "--home", "v1")["genesis"], checked["hash"])
@@ -179,7 +179,7 @@ class Draft(Case):
 
     def test_a_validator_whose_absence_stops_the_chain_is_a_warning(self):
         self.assertExit(0, *NEW, *L1)
-        homes = [self.register(f"v{i}", "--address", f"127.0.0.1:{4000 + i}") for i in range(4)]
+        homes = [self.register(f"v{i}", "--address", f"127.0.0.1:{4000 + i}", "--owner", BOB) for i in range(4)]
         others = [f"v{i}/registration.json" for i in range(3)]
         # Each of three validators has a third, and no choice of stakes mends that.
         added = self.assertExit(0, "genesis", "add-validator", *others, "--stake", "20ether")
@@ -194,7 +194,7 @@ class Draft(Case):
 
     def test_a_registration_is_signed_whole_and_for_one_chain(self):
         self.assertExit(0, *NEW, *L1)
-        self.register("v", "--address", "127.0.0.1:4000")
+        self.register("v", "--address", "127.0.0.1:4000", "--owner", ALICE)
         good = self.read("v/registration.json")
         changes = {"host": "127.0.0.2", "port": 4001, "owner": BOB, "name": "x", "transport": "0x" + "11" * 32,
                    "address": BOB, "chainId": 78, "l1ChainId": 1, "contract": BOB, "registration": "0x" + "11" * 64}

@@ -35,10 +35,10 @@ class Init(Case):
         self.assertExit(0, "l1", "account", "--home", "v", says=made["l1Account"])
         self.assertFalse((self.folder / "v/genesis.json").exists(), "a draft is not stored")
         self.assertExit(0, "init", "--home", "earlier")
-        self.register("earlier")
+        self.register("earlier", "--owner", BOB)
         self.assertEqual([self.options(home)["upgrade.version"] for home in ("v", "earlier")], ["4", "4"])
         for flags in (["--protocol", "3"], []):
-            self.register("stays", *flags)
+            self.register("stays", "--owner", BOB, *flags)
             self.assertEqual(self.options("stays")["upgrade.version"], "3")
         self.assertExit(64, "init", "--home", "stays", "--protocol", "5", says="--protocol")
         files = {p: p.read_bytes() for p in (self.folder / "v").rglob("*") if p.is_file()}
@@ -56,7 +56,8 @@ class Init(Case):
         self.assertExit(0, "init", "--home", "plain")
         self.assertEqual(listed("plain"), usual)
         self.assertExit(0, *NEW, "--l1-chain-id", "5", "--deployer", ALICE)
-        self.register("v", "--address", "node.example:4000", "--l1", "http://127.0.0.1:1", "--log.level=info")
+        self.register("v", "--address", "node.example:4000", "--l1", "http://127.0.0.1:1", "--log.level=info",
+                      "--owner", BOB)
         self.assertEqual(listed("v") - usual, {"l1.keystore", "signer.password_file", "upgrade.version", "log.level"})
         self.assertExit(0, "init", "--home", "plain", "--mempool.max_txs=7", "--rpc.max_conns=8",
                         "--storage.prune=90000")
@@ -73,11 +74,20 @@ class Init(Case):
         self.assertExit(0, *NEW, "--l1-chain-id", "5", "--deployer", ALICE)
         init = ["init", "--home", "v", "--genesis", "genesis.json"]
         self.assertExit(78, *init, says="is a draft")
+        self.assertExit(64, *init, "--validator", says="--owner ADDRESS")
         for code, flags, says in [(64, ["--owner", MISTYPED], "EIP-55"), (64, ["--owner", ZERO], "zero"),
                                   (64, ["--address", "a b"], "--address"), (78, ["--address", "0.0.0.0"], "dialled"),
                                   (78, ["--l1", "localhost:8545"], "URL"), (66, ["--password-file", "none"], "none")]:
-            self.assertExit(code, *init, "--validator", *flags, says=says)
+            self.assertExit(code, *init, "--validator", *flags, *["--owner", BOB] * ("--owner" not in flags), says=says)
         self.assertFalse((self.folder / "v").exists())
+
+    def test_no_key_of_the_home_owns_a_production_stake(self):
+        self.assertExit(0, *NEW, "--l1-chain-id", "5", "--deployer", ALICE)
+        made = self.register("v", "--owner", BOB)
+        for hot in made["validator"], made["l1Account"]:
+            self.assertExit(64, "init", "--home", "v", "--validator", "--genesis", "genesis.json", "--owner", hot,
+                            says="no key of this home")
+        self.assertEqual(self.read("v/registration.json")["owner"], BOB)
 
     def test_an_l1_account_is_encrypted_only_with_a_password_that_opens_the_validator_key(self):
         right, wrong = self.write("right", "secret\n"), self.write("wrong", "secert\n")
@@ -113,10 +123,10 @@ class Init(Case):
         self.assertExit(0, *NEW, "--l1-chain-id", "5", "--deployer", ALICE)
         homes = ["a", "b", "c", "d"]
         for port, home in enumerate(homes, 4000):
-            self.register(home, "--address", f"node.example:{port}")
+            self.register(home, "--address", f"node.example:{port}", "--owner", ALICE)
         shutil.copy(self.folder / "a/registration.json", self.folder / "outdated.json")
         self.register("a", "--owner", BOB)
-        self.register("left-out")
+        self.register("left-out", "--owner", BOB)
         self.assertExit(0, "genesis", "add-validator", "outdated.json", *(f"{h}/registration.json" for h in homes[1:]))
         genesis = self.read("genesis.json")
         by_port = {v["port"]: v for v in genesis["validators"]}

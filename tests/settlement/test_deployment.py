@@ -417,9 +417,10 @@ class NewChain(Case):
         for flags, code, why in (([], 64, "--provisional"), (["--provisional"], 66, "SHA-256 1cc62978"),
                                  (["--provisional", "--setup", "development"], 78, "development chains only")):
             self.assertIn(why, self.deploy("--proofs", "pairing", *flags, code=code))
-        said = self.deploy("--governor", STRANGER, "--council", "".join(f"0x{i + 256:040x}, " for i in range(12)))
+        said = self.deploy("--governor", STRANGER, "--open", "--council",
+                           "".join(f"0x{i + 256:040x}, " for i in range(12)))
         self.assertIn("upgrade 21 d, short freeze 12 h", said)
-        self.assertEqual(("without a council" in said, "without a gatekeeper" in said), (False, True))
+        self.assertNotIn("without a", said)
         self.assertIn("the governor is a plain key", said)
         self.expect(self.verify("--governor", STRANGER), "roles: .* is a plain key", "capacity: capacity undeclared")
         self.assertEqual(self.read(self.at["timelock"], "getMinDelay()"), 21 * 86400)
@@ -445,7 +446,7 @@ class NewChain(Case):
         self.start_l1()
         (self.homes[0] / "genesis.json").write_text(json.dumps({**self.genesis, "development": False, "alloc": {}}))
         safe = Safe(self.l1, [f"0x{0x5afe0 + owner:040x}" for owner in range(3)], 2)
-        self.assertNotIn("plain key", self.deploy("--governor", safe.address))
+        self.assertNotIn("plain key", self.deploy("--governor", safe.address, "--no-council", "--open"))
         self.expect(self.verify("--governor", safe.address), "capacity: capacity undeclared")
         (schedule,), = hints.blocks("A Safe as proposer", ROOT / "docs/use/governance.md")
         call = self.tandem(*schedule.split()[1:], "--json")
@@ -464,7 +465,8 @@ class NewChain(Case):
     def test_a_production_chain_with_a_gatekeeper_refills_in_three_days(self):
         self.start_l1()
         (self.homes[0] / "genesis.json").write_text(json.dumps({**self.genesis, "development": False, "alloc": {}}))
-        self.assertIn("allowance refill 3 d", self.deploy("--governor", STRANGER, "--admission", STRANGER))
+        self.assertIn("allowance refill 3 d",
+                      self.deploy("--governor", STRANGER, "--admission", STRANGER, "--no-council"))
         self.verify()
         self.assertEqual(self.read(self.at["registry"], "refillTime()"), 3 * 86400)
 
@@ -473,6 +475,8 @@ class NewChain(Case):
         (self.homes[0] / "genesis.json").write_text(json.dumps({**self.genesis, "development": False, "alloc": {}}))
         self.assertIn("--open goes neither", self.deploy("--open", "--admission", STRANGER, code=64))
         self.assertNotIn("without a", self.deploy("--governor", STRANGER, "--no-council", "--open", "--dry-run"))
+        for accepted, missing in ("--open", "without a council"), ("--no-council", "without a gatekeeper"):
+            self.assertIn(missing, self.deploy("--governor", STRANGER, accepted, code=64))
         keyboard, terminal = pty.openpty()
         self.addCleanup(os.close, keyboard)
         self.addCleanup(os.close, terminal)
