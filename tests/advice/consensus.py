@@ -109,7 +109,7 @@ class Validators(Operator):
         node = self.works(self.type("tandem start"))
         self.assertNotIn("T1110", node.text())
 
-    @follows(remedy=SAFETY_HALT)
+    @follows("this node has halted for safety", remedy=SAFETY_HALT)
     def test_safety_halt_for_a_clone(self):
         """The machine is suspended, and its copy takes over for a while."""
         node = self.all_work()
@@ -120,8 +120,10 @@ class Validators(Operator):
         node.send_signal(signal.SIGCONT)
         self.assertEqual(node.wait(PATIENCE_S), 80)
         self.assertRegex(node.text(), "T1006.*Safety halt")
+        self.assertIn("guard.db.halt", self.type("tandem start", 80))
+        self.assertIn("guard.db.halt", self.type("tandem doctor", 1))
         self.obey(hints.section(SAFETY_HALT), "tandem guard show")
-        self.works(self.type("tandem start"))
+        self.works(self.type_block(SAFETY_HALT))
 
     @follows(remedy=DIVERGENCE)
     def test_divergence(self):

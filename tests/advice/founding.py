@@ -110,7 +110,7 @@ class Staking(OnL1):
         self.start_l1()
         self.env = {"HOME": self.folder, "PATH": self.env["PATH"], "TANDEM_HOME": "sole"}
         self.type(f"tandem {' '.join(NEW)} --profile single --l1 {self.l1} --deployer {ALICE}; "
-                  f"tandem init --validator --light --genesis genesis.json --l1 {self.l1}; "
+                  f"tandem init --validator --light --genesis genesis.json --l1 {self.l1} --owner {ALICE}; "
                   "tandem genesis add-validator sole/registration.json; tandem init --genesis genesis.json")
         three = ",".join(self.enterContext(Endpoint(self.l1.url)).url for _ in range(3))
         self.set(self.type("tandem doctor", None), "l1.endpoints", three, "sole")

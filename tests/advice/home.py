@@ -14,8 +14,13 @@ QUICK = "--storage.min_free_bytes=0 --prover.mode=off"
 
 
 class Founding(Operator):
+    def register(self):
+        init = f"tandem init --validator --genesis genesis.json {QUICK} " + " ".join(ports.flags(ports.listening()))
+        self.type(init + " " + self.quote(self.type(init, 64), "--owner ADDRESS", ADDRESS=ALICE))
+        self.type("tandem genesis add-validator .tandem/registration.json; tandem init --genesis genesis.json")
+
     @follows("make the file anew with --capacity UNITS", "set prover.max_lag_units to six hours",
-             "can outrun its provers")
+             "can outrun its provers", "Name an account whose key is elsewhere")
     def test_a_chain_without_a_proving_capacity(self):
         new = f"tandem {' '.join(NEW)} --profile single --l1-chain-id 5 --deployer {ALICE}"
         flag = self.quote(self.type(new), "--capacity UNITS", UNITS="900000")
@@ -23,15 +28,13 @@ class Founding(Operator):
         self.assertEqual(self.quote(self.type(f"rm genesis.json; {new}"), "--capacity UNITS", UNITS="900000"), flag)
         self.assertNotIn("warning", self.type(f"rm genesis.json; {new} {flag}"))
         self.type("sed -i /provingCapacity/d genesis.json")  # as release 0.2 wrote it
-        self.type(f"tandem init --validator --genesis genesis.json {QUICK} " + " ".join(ports.flags(ports.listening())))
-        self.type("tandem genesis add-validator .tandem/registration.json; tandem init --genesis genesis.json")
+        self.register()
         self.set(self.type("tandem doctor", None), "prover.max_lag_units", "19440000000")
         self.assertIn("transactions wait above 19440000000", self.type("tandem doctor", None))
 
     def test_a_stopped_validator_with_an_l1_account_is_started_with_settlement(self):
         self.type(f"tandem {' '.join(NEW)} --profile single --l1-chain-id 5 --deployer {ALICE}")
-        self.type(f"tandem init --validator --genesis genesis.json {QUICK} " + " ".join(ports.flags(ports.listening())))
-        self.type("tandem genesis add-validator .tandem/registration.json; tandem init --genesis genesis.json")
+        self.register()
         self.assertNotIn("--settle", self.type("tandem status", 69))  # `start` would refuse it without an endpoint
         with socket.socket() as l1:
             l1.bind(("127.0.0.1", 0))

@@ -286,17 +286,17 @@ class Governing(OnL1):
     @follows("--l1-chain-id N works without it", "--sender-password-file F",
              "It must send nothing before tandem l1 deploy",
              "run `tandem init --validator --genesis FILE` again", "no chain at …",
-             "Name the deployer's key: --sender FILE",
+             "Name the deployer's key: --sender FILE", "sequencer.followers is empty",
              "pays that in (tandem l1 upgrade --back)", "Pay it: tandem l1 upgrade --back")
     def test_founding(self):
         l1 = self.enterContext(Anvil(*ETHEREUM, "--block-time", 1))
-        away = f"--l1 http://{free_address()}"
+        away, servers = f"--l1 http://{free_address()}", listening()
         new = f"tandem {' '.join(NEW)} --profile single --light {away}"
         new = new.replace(away, self.quote(self.type(new, 69), "--l1-chain-id N", N=31337).split(" works")[0])
         new += " " + self.quote(self.type(new, 66), "--sender-password-file F", F=self.write("password", "secret"))
         self.type(new.replace("77", "78", 1) + " --genesis early.json")
         self.type(f"tandem init --validator --light --genesis early.json --l1 {l1} --storage.min_free_bytes=0 "
-                  f"--prover.mode=off {' '.join(flags(listening()))}; rm deployer.json")
+                  f"--owner {BOB} --prover.mode=off {' '.join(flags(servers))}; rm deployer.json")
         made = self.type(new)
         l1("anvil_setBalance", re.search(r"deployer +(0x\w+)", made)[1], hex(100 * ETHER))
         add = "tandem genesis add-validator .tandem/registration.json"
@@ -306,9 +306,18 @@ class Governing(OnL1):
         sender = " " + self.quote(self.type(deploy, 78), "--sender FILE", FILE="deployer.json")
         sender += " " + self.quote(self.type(deploy + sender, 77), "--sender-password-file F", F="password")
         governor = self.quote(self.type(deploy + sender, None), "--governor ADDRESS", ADDRESS=BOB).split(" is ")[0]
-        self.type(f"{deploy}{sender} {governor}")
+        self.type(f"{deploy}{sender} {governor} --no-council")
         self.type(self.quote(self.type("tandem l1 verify", 1), "tandem l1 upgrade --back") + sender)
         self.type("tandem l1 verify")
+        made = self.type(f"tandem init --home follower --genesis genesis.json --node.role=follower --l1 {l1} "
+                         f"--storage.min_free_bytes=0 --prover.mode=off {' '.join(flags(listening()))}")
+        self.assertIn("sequencer.followers is empty", self.type("tandem doctor", 1))
+        node = self.type("tandem start")
+        hint = node.says("sequencer.followers is empty")[0]
+        node.stop()
+        self.set(hint, "sequencer.followers", re.search(r" as (\w{64})@", made)[1])
+        own = re.search(r" as (\w{64})@", self.type("tandem init"))[1]
+        self.type(f"tandem start --home follower --p2p.peers={own}@{servers['p2p.listen']}")
         self.works(self.type("tandem start"))
 
     @follows("not registered: tandem validator join", "Name that account: --sender FILE",

@@ -70,7 +70,8 @@ class Examples(Reader):
             for home in "abc":
                 self.enter(f"tandem init --validator --genesis genesis.json --l1 $L1 --home {home} --node.name {home}; "
                            f"cp {home}/registration.json registrations/{home}.json")
-        self.env |= {"FEE_VAULT": BOB, "FACTORY": self.net.contracts["factory"], "RELAYER": ALICE}
+        self.env |= {"FEE_VAULT": BOB, "FACTORY": self.net.contracts["factory"], "RELAYER": ALICE, "OWNER": BOB,
+                     "GATEKEEPER": BOB}
         self.follow("use/chains.md#Create a chain", {"genesis new": "genesis new --profile development"}, {
             "add-validator": register,
             "chain create": lambda: self.net.l1.set_balance(self.read("genesis.json")["l1"]["deployer"], 99 * ETHER)})
