@@ -37,8 +37,8 @@ MESON_OPTIONS = -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS) -Dgu
 
 # Rows for `make release-check`, `make campaigns` and `make check-table`, instead of their own choice.
 CAMPAIGNS ?=
-# `make campaigns` looks at the changes since this commit: release 0.4.
-SINCE ?= 245cc371
+# `make campaigns` looks at the changes since this commit: release 0.5.
+SINCE ?= 9095b381
 # Options of the runner, such as --dry-run.
 CHECK ?=
 RUNNER = tools/toolchain.sh && BUILD=$(BUILD) JOBS=$(or $(TEST_JOBS),$(JOBS)) VECTORS=$(VECTORS) SEED=$(SEED) \
@@ -236,14 +236,14 @@ wrap-vectors:
 	@$(RUNNER) --build-only l1-wraps
 
 # Also where CI is set, since these need the plain kernels.
-release-check campaigns test-campaigns devices dist-job gpu gpu-kit gpu-emulated machine-code: export GPU_CODE = all
+release-check campaigns test-campaigns devices dist-job gpu gpu-kit gpu-emulated gpu-forecast machine-code: export GPU_CODE = all
 
 # One simulated network: seven validators, ten minutes.
 sim: build
 	$(BUILD)/tandem sim --seed $(SEED) --nodes 7 --minutes 10
 
 dist-job: deps-dist
-devices dist-job gpu gpu-check gpu-kit gpu-emulated machine-code: CUDA = enabled
+devices dist-job gpu gpu-check gpu-kit gpu-emulated gpu-forecast machine-code: CUDA = enabled
 gpu: gpu-kit ## test and measure a GPU (DEVICE=0) with `tandem prover check`; into build/gpu-report.txt
 	@rm -f $(BUILD)/gpu-report.txt
 	@$(BUILD)/kit/tandem-gpu-kit/bin/tandem prover check $(PARTS) --device $(DEVICE) --out $(BUILD)/gpu-report.txt $(ARGS)

@@ -111,26 +111,26 @@ static void launch_the_rest(struct gpu *g, const struct sample *s)
         .count = 8 * GPU_AIR_THREADS - 5,
         .buses = {{.column = ops + sizeof SAYS, .rows = 7, .weights = {1}, .shift = 28}}};
 
-    gpu_upload(&g->lane, column.at, s->cells, gpu_bytes(CELLS, 0));
-    gpu_upload(&g->lane, ops, SAYS, sizeof SAYS);
-    gpu_evaluate(&g->lane, column, column.at, twiddles, 0);
-    gpu_interpolate(&g->lane, column, twiddles, false);
-    GPU_RUN(&g->lane, GPU_LOOKUPS, lookups, .threads = lookups.count,
+    gpu_upload(g, column.at, s->cells, gpu_bytes(CELLS, 0));
+    gpu_upload(g, ops, SAYS, sizeof SAYS);
+    gpu_evaluate(g, column, column.at, twiddles, 0);
+    gpu_interpolate(g, column, twiddles, false);
+    GPU_RUN(g, GPU_LOOKUPS, lookups, .threads = lookups.count,
             .shared_words = AIR_SELECTOR_COUNT * GPU_AIR_THREADS);
-    gpu_expand_hashes(&g->lane, (struct gpu_matrix){column.at, HASH_COLUMNS, PRV_LOG_ROWS_MIN, 1});
+    gpu_expand_hashes(g, (struct gpu_matrix){column.at, HASH_COLUMNS, PRV_LOG_ROWS_MIN, 1});
 }
 
 static enum td_error conclude(struct gpu_verdicts *v, const struct gpu *g, enum td_error err)
 {
     if (v->first[0] != '\0')
         return TD_E_IO;
-    if (g->lane.failed || err != TD_OK)
+    if (g->failed || err != TD_OK)
         (void)snprintf(v->first, sizeof v->first, "%s",
-                       g->lane.failed ? g->text
+                       g->failed ? g->text
                        : err == TD_E_IO
                            ? "a proof differs from the CPU's, but no kernel does by itself"
                            : td_error_text(err));
-    return g->lane.failed ? TD_E_IO : err;
+    return g->failed ? TD_E_IO : err;
 }
 
 enum td_error gpu_check(struct gpu *g, struct gpu_verdicts *verdicts, bool each_launch)
@@ -144,7 +144,7 @@ enum td_error gpu_check(struct gpu *g, struct gpu_verdicts *verdicts, bool each_
     if (err == TD_OK) {
         if (!each_launch && !same_proofs(&m.front, &s))
             err = TD_E_IO;
-        m.front.lane.failed = g->lane.failed; /* a wrong nonce stops only the front */
+        m.front.failed = g->failed; /* a wrong nonce stops only the front */
         gpu_mirror_compare(&m);
         if ((each_launch || err != TD_OK) && !same_proofs(&m.front, &s))
             err = TD_E_IO;
@@ -173,7 +173,7 @@ enum td_error gpu_check_log(struct gpu *g, struct gpu_verdicts *verdicts,
             log.tables[t].count = 1u << PRV_LOG_ROWS_MIN;
         const struct gpu_matrix cells = {g->port.arena + gpu_log_bytes(&first, t),
                                          machine->chips[t].main_count, PRV_LOG_ROWS_MIN, 1};
-        gpu_expand_table(&m.front.lane, cells, &first, t, g->port.arena);
+        gpu_expand_table(&m.front, cells, &first, t, g->port.arena);
     }
     gpu_mirror_close(&m);
     return conclude(verdicts, g, TD_OK);
@@ -184,8 +184,7 @@ static enum td_error check_or_close(struct gpu *g, struct gpu_verdicts *verdicts
     const enum td_error err = gpu_check(g, verdicts, false);
     if (err != TD_OK) {
         (void)snprintf(g->text, sizeof g->text,
-                       "self-check: %.130s; report what `tandem prover check` writes",
-                       verdicts->first);
+                       "self-check: %.140s; run `make gpu` and report its file", verdicts->first);
         gpu_close(g);
     }
     return err;

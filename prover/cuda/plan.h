@@ -48,8 +48,8 @@ struct gpu_plan {
 /* Returns the most operations that the programs of all tables of this shape have. */
 uint64_t gpu_plan_ops_max(const struct prv_machine *machine, const struct prv_shape *shape);
 
-/* False when arena_bytes < out->least_bytes.  log_bytes: of the largest table's records, which
- * pass through the scratch. */
+/* False when arena_bytes < out->least_bytes.  log_bytes: of the execution log, which passes through
+ * the scratch. */
 TD_MUST_CHECK bool gpu_plan_init(struct gpu_plan *out, const struct prv_key *key,
                                  const struct prv_shape *tables, uint64_t log_bytes, uint64_t arena,
                                  uint64_t arena_bytes);
