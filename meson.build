@@ -1,5 +1,5 @@
 project('tandem', 'c',
-  version: '0.5.0',
+  version: '0.6.0-dev',
   license: 'Apache-2.0',
   meson_version: '>=1.0',
   default_options: ['warning_level=3', 'buildtype=release', 'b_ndebug=false'])
