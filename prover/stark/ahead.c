@@ -4,6 +4,7 @@
 
 #define WORD_BYTES sizeof(struct td_kb)
 #define DIGEST_BYTES sizeof(struct td_p2_digest)
+#define TAG_WORD ((size_t)2 * TD_P2_DIGEST) /* of a node, behind its children */
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "words are copied from the proof");
 
@@ -33,8 +34,8 @@ static void set_children(struct td_kb state[TD_P2_WIDTH], const void *left, cons
 {
     memcpy(state + TD_P2_DIGEST, right, DIGEST_BYTES); /* which may be the state's own digest */
     memcpy(state, left, DIGEST_BYTES);
-    memset(state + 2 * TD_P2_DIGEST, 0, (TD_P2_WIDTH - 2 * TD_P2_DIGEST) * WORD_BYTES);
-    state[2 * TD_P2_DIGEST].v = TD_P2_NODE;
+    memset(state + TAG_WORD, 0, (TD_P2_WIDTH - TAG_WORD) * WORD_BYTES);
+    state[TAG_WORD].v = TD_P2_NODE;
 }
 
 static void finish_nodes(struct prv_ahead *a)
@@ -57,7 +58,7 @@ void prv_ahead_row(struct prv_ahead *a, const struct td_p2_sponge *sponge, const
         for (uint32_t k = 0; k < a->count; k++) {
             const uint8_t *words = at + k * a->part_bytes;
             if (count == TD_P2_RATE) {
-                __builtin_prefetch(words + 2 * TD_P2_RATE * WORD_BYTES);
+                __builtin_prefetch(words + 2 * WORD_BYTES * TD_P2_RATE);
                 memcpy(a->states[k], words, TD_P2_RATE * WORD_BYTES);
                 continue;
             }

@@ -5,8 +5,8 @@
 
 Each build's `tandem` is linked again with pretend.c, and takes a run of protocol version 4 from `prover batch` to the
 final proof. The proofs are made once on the CPU, which takes minutes, and stay in BUILD/bench-host. Both builds must
-add the same jobs. The sum leaves out what a proof of many runs does only once, and the prover's own transcript. A missed
-target fails nothing."""
+add the same jobs. The sum leaves out what a proof of many runs does only once, and the prover's own transcript. A
+missed target fails nothing."""
 import argparse
 import collections
 import contextlib
@@ -87,7 +87,8 @@ def report(workload: str, sides: list[Stages]) -> None:
         ratio = f"{seconds[0] / seconds[1]:8.2f}" if len(seconds) > 1 and seconds[1] else ""
         print(f"  {name:<34}" + "".join(f"{scale * one:10.1f}" for one in seconds) + ratio + target, flush=True)
     names = dict.fromkeys(name for side in sides for name in side)
-    print(f"{workload}, {blocks} blocks of {each}: µs a transaction" + ", the earlier release's, ratio" * (len(sides) > 1))
+    more = ", the earlier release's, ratio" if len(sides) > 1 else ""
+    print(f"{workload}, {blocks} blocks of {each}: µs a transaction{more}")
     for name in names:
         if name not in ONCE:
             line(name, [side.get(name, 0) for side in sides], 1e6 / (blocks * each))
@@ -107,8 +108,8 @@ def main() -> None:
     args = parser.parse_intermixed_args()
     tandem, folders = args.build / "tandem", args.build / "bench-host"
     binaries = [link(args.build), *([link(args.old.parent)] if args.old else [])]
-    corpus = kept(folders / "corpus",
-                  lambda folder: run("node", ROOT / "tests/prover/segment/corpus.mjs", tandem, folder, "ether", "swap3"))
+    script = ROOT / "tests/prover/segment/corpus.mjs"
+    corpus = kept(folders / "corpus", lambda folder: run("node", script, tandem, folder, "ether", "swap3"))
     for workload in args.workloads or WORKLOADS:
         def prepare(folder: Path, workload: str = workload) -> None:
             write_run(tandem, corpus, folder, workload)
