@@ -54,7 +54,7 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     OPTION(P2P_RELAYS, "p2p", "relays", IP, true, "", NULL, 0, 0,
            "up to 16 TCP proxies in front of p2p.listen; connections from them must begin with a "
            "PROXY protocol header of version 2"),
-    INTEGER(P2P_MAX_PEERS, "p2p", "max_peers", "192", 1, 4096,
+    INTEGER(P2P_MAX_PEERS, "p2p", "max_peers", "192", 1, 512,
             "connections at once, at most 512; configured peers and a validator's fellow "
             "validators get one even beyond it"),
     DURATION(P2P_HANDSHAKE_TIMEOUT, "p2p", "handshake_timeout", "5s", SECOND / 10, 60 * SECOND,
@@ -185,7 +185,7 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "concurrent proofs for each GPU; 0: its share of the cores, at most 16, and one for "
             "each 0.65 GiB beyond prover.mem_limit"),
     BYTES(PROVER_DEVICE_MEMORY, "prover", "device_memory", "0", 0, 64 * TIB,
-          "a worker's memory on its GPU; 0: 13/16 of prover.mem_limit, and up to eight times that "
+          "a worker's memory on its GPU; 0: 13/16 of prover.mem_limit, and up to four times that "
           "if a second worker still fits"),
     BYTES(PROVER_MEM_LIMIT, "prover", "mem_limit", "8589934592", 64 * MIB, 64 * TIB,
           "a worker's memory on the host; proofs need 3 GiB; `tandem "

@@ -115,7 +115,7 @@ int run_peers_fill(struct p2p_net_options *net, struct run_peers *room,
         .peers = room->peers,
         .seeds = room->seeds,
         .book_path = room->book,
-        .max_peers = max_peers > P2P_PEERS_MAX ? P2P_PEERS_MAX : (uint32_t)max_peers,
+        .max_peers = (uint32_t)max_peers,
         .handshake_ns = node_config_number(c, NODE_OPT_P2P_HANDSHAKE_TIMEOUT)};
     memcpy(net->static_secret, o->transport, sizeof net->static_secret);
     if (!read_list(c, NODE_OPT_P2P_PEERS, self, room->peers, &net->peer_count, err) ||
