@@ -174,7 +174,6 @@ payload: docs package
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
 	@ninja -C $(BUILD) -j $(JOBS) payload
 	@tools/predeploys.py --required $(BUILD)
-	@python3 -m tools.workloads $(BUILD)
 
 test-build: deps
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled

@@ -17,7 +17,7 @@ PROGRAMS = ("tandem", "tandem-byz", "tandem-js")
 GUEST_IMAGES = ("tandem-guest.elf", "tandem-guest-0.3.elf", "tandem-guest-0.2.elf")
 SAMPLE_IMAGES = ("tandem-guest-soft.elf", "hello-guest.elf", "hello-guest-soft.elf")
 SIMULATOR = "libtandem-sim.so"  # built only for x86-64
-WORKLOADS = "workloads.json"  # of tools/workloads.py
+WORKLOADS = "workloads.json"  # of tools/workloads.py; it has code under the GPL, so installations lack it
 RELEASED = ROOT / "settlement/released"
 ANVIL = "@foundry-rs/anvil"
 MACHINE = {"x86_64": "amd64", "aarch64": "arm64"}.get(os.uname().machine)
@@ -141,7 +141,7 @@ def runtime(build: pathlib.Path) -> dict[str, dict[str, File]]:
         "lib/tandem": {name: built(build / name) for name in GUEST_IMAGES},
         "share/tandem/contracts": released_contracts() | contracts(),
         "share/tandem/contracts/released": copies(RELEASED, "*/*/*.json"),
-        "share/tandem": predeploys(build) | copies(build, WORKLOADS),
+        "share/tandem": predeploys(build),
         "share/doc": {"tandem/copyright": built(HERE / "debian/copyright")},
     }
 
@@ -152,8 +152,8 @@ def by_path(folders: dict[str, dict[str, File]]) -> dict[str, File]:
 
 def gpu_kit(build: pathlib.Path) -> dict[str, File]:
     """All that `tandem prover check` needs beside programs and libraries, by path below the prefix."""
-    built(build / WORKLOADS)
-    return by_path(runtime(build)) | {"share/doc/tandem/LICENSE": built(ROOT / "LICENSE"),
+    return by_path(runtime(build)) | {f"share/tandem/{WORKLOADS}": built(build / WORKLOADS),
+                                      "share/doc/tandem/LICENSE": built(ROOT / "LICENSE"),
                                       "share/doc/tandem/gpu-check.md": built(ROOT / "docs/operate/gpu-check.md")}
 
 

@@ -252,7 +252,7 @@ Test(config, refusals_of_a_file_name_the_place_and_the_cure)
         {"[p2p]\nzzzzzzzzzzzz = 1\n", "t.toml:2:1: unknown option \"p2p.zzzzzzzzzzzz\"\n"},
         {"[[p2p]]\n", "t.toml:1:1: [[p2p]] is written [p2p], once"},
         {"[p2p]\nmax_peers = \"192\"\n",
-         "t.toml:2:13: p2p.max_peers: expected a whole number from 1 to 4096"},
+         "t.toml:2:13: p2p.max_peers: expected a whole number from 1 to 512"},
         {"[p2p]\nmax_peers = 0\n", "t.toml:2:13: p2p.max_peers: expected a whole number from 1 "},
         {"[p2p]\npeers = \"a\"\n", "t.toml:2:9: p2p.peers: expected a list, each item a peer"},
         {"[p2p]\npeers = [\n\"" ID "@h:1\",\n\"b\"]\n", "t.toml:4:1: p2p.peers: expected a list"},
@@ -282,7 +282,7 @@ Test(config, unknown_variables_warn_and_unknown_flags_are_refused)
                              "mean TANDEM_P2P_LISTEN?), TANDEM_PORT");
     cr_expect_eq(environment("TANDEM_P2P_MAX_PEERS=many"), TD_E_MALFORMED);
     cr_expect_str_eq(e.text, "TANDEM_P2P_MAX_PEERS: \"many\": expected a whole number from 1 to "
-                             "4096");
+                             "512");
     cr_expect_eq(environment("TANDEM_HOME=/x"), TD_OK);
     cr_expect_eq(environment("OTHER_P2P_LISTN=x"), TD_OK);
     cr_expect_eq(node_config_flag(&c, &e, "p2p.listn", "x"), TD_E_MALFORMED);

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """prover.mode, prover.devices and --device as a shell sees them, with the stand-in for NVIDIA's driver, which has
-devices 0 and 1. A whole proof through it takes minutes: campaign.py. Usage: test_devices.py TANDEM HELLO_ELF STANDIN"""
+devices 0 and 1. A whole proof through it takes minutes: `make gpu-emulated`.
+Usage: test_devices.py TANDEM HELLO_ELF STANDIN"""
 import json
 import pathlib
 import signal
