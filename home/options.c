@@ -491,11 +491,12 @@ static void tell_of_copy(const struct node_cli *cli, FILE *err, const char *copy
            TD_LOG_STR("copy", copy));
 }
 
-/* Its owner, its mode and a link to it stay as they are. */
+/* Its owner, its group, its mode and a link to it stay as they are. */
 static bool may_replace(const char *path, struct stat *status)
 {
     return lstat(path, status) == 0 && S_ISREG(status->st_mode) &&
-           (status->st_mode & S_IWUSR) != 0 && status->st_uid == geteuid();
+           (status->st_mode & S_IWUSR) != 0 && status->st_uid == geteuid() &&
+           status->st_gid == getegid();
 }
 
 void node_cli_migrate(const struct node_cli *cli, FILE *err)

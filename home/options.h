@@ -77,7 +77,7 @@ int node_cli_load(struct node_cli *cli, FILE *err);
 void node_cli_free(struct node_cli *cli);
 
 /* Loading migrates an earlier release's list of defaults in memory.  This rewrites the file too,
- * and keeps a copy.  It leaves a link, a read-only file or another user's as it is. */
+ * and keeps a copy.  It leaves a link, a read-only file or another user's or group's as it is. */
 void node_cli_migrate(const struct node_cli *cli, FILE *err);
 
 /* The path an option names, from HOME if it is relative, from the user's home after "~/";

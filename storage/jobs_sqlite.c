@@ -1,10 +1,13 @@
 /* The job store in an SQLite file. */
 #define _POSIX_C_SOURCE 200809L
 #include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/inotify.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,6 +15,7 @@
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
 #include "base/host/checksum.h"
+#include "base/host/file.h"
 #include "storage/jobs_internal.h"
 
 #define POLL_MS 500u /* for news that nobody tells of, as an earlier release does not */
@@ -300,6 +304,28 @@ static int identify(sqlite3 *db, bool create)
     return rc == SQLITE_OK ? store_schema_migrate(db, MIGRATIONS, STORE_JOBS_VERSION) : rc;
 }
 
+/* Processes may still map the log of a file that was removed, which a new one must not share.  The
+ * lock on the folder keeps two who come at once from removing each other's. */
+static void make_empty(const char *path)
+{
+    char name[PATH_MAX];
+    (void)snprintf(name, sizeof name, "%s", path);
+    const int folder = open(dirname(name), O_RDONLY | O_CLOEXEC);
+    if (flock(folder, LOCK_EX) == 0 && td_file_is_missing(path)) {
+        (void)snprintf(name, sizeof name, "%s-shm", path);
+        (void)unlink(name);
+        (void)snprintf(name, sizeof name, "%s-wal", path);
+        (void)unlink(name);
+        struct store_error ignored;
+        sqlite3 *db;
+        if (store_sql_open(&db, path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, &ignored) ==
+            TD_OK)
+            sqlite3_close(db);
+    }
+    if (folder >= 0)
+        close(folder);
+}
+
 enum td_error store_jobs_open(struct store_jobs **out, const char *path, bool create,
                               struct store_error *error)
 {
@@ -311,6 +337,8 @@ enum td_error store_jobs_open(struct store_jobs **out, const char *path, bool cr
     file->jobs.driver = &DRIVER;
     file->watch = -1;
     snprintf(file->jobs.name, sizeof file->jobs.name, "%s", store_path_tail(path));
+    if (create && td_file_is_missing(path))
+        make_empty(path);
     enum td_error err = store_sql_open(&file->db, path, flags, error);
     if (err == TD_OK) {
         sqlite3_limit(file->db, SQLITE_LIMIT_LENGTH, (int)(STORE_JOB_BYTES_MAX + (1u << 20)));

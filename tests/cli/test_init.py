@@ -106,6 +106,13 @@ class Init(Case):
             self.assertEqual((self.chosen(home), (self.folder / home / "tandem.toml").read_text()),
                              ({"max_peers"}, before))
 
+    def test_a_choice_beside_a_default_in_an_inline_table_stays(self):
+        path = self.old_home("inline")
+        rest = re.sub(r"(?ms)^\[mempool\]$.*?(?=^\[)", "", path.read_text())
+        default = self.options("none")["mempool.per_account"]
+        path.write_text(f"mempool = {{ max_txs = 7, per_account = {default} }}\n{rest}")
+        self.assertEqual(self.chosen("inline"), {"max_peers", "max_txs", "per_account"})
+
     def test_saved_defaults_of_this_release_hold(self):
         self.assertExit(0, "init", "--home", "saved")
         (self.folder / "saved/tandem.toml").write_text(self.assertExit(0, "config", "defaults").stdout)

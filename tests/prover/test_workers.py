@@ -192,8 +192,7 @@ class Workers(unittest.TestCase):
     def test_the_store_is_removed_under_a_worker(self):
         self.worker("--name", "stays")
         until("the worker waits", lambda: "1 idle" in self.prover("fleet", "status").stdout)
-        for path in (self.home / "data").glob("jobs.db*"):
-            path.unlink()
+        (self.home / "data/jobs.db").unlink()
         self.add(OTHER_ELF)
         until("it looks at the new store's job", lambda: "by stays" in self.job())
 

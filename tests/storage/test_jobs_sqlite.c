@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <utime.h>
 
 #include "base/host/checksum.h"
 #include "base/host/mem.h"
@@ -153,5 +154,27 @@ Test(storage_jobs_sqlite, an_older_store_goes_on)
     uint64_t next = add_after(jobs, "next", &old, 1);
     finish(jobs, lease(jobs, "a", 20), "p", 21);
     cr_assert_eq(lease(jobs, "a", 22).id, next);
+    store_jobs_close(jobs);
+}
+
+static bool was_touched(void)
+{
+    struct stat status;
+    cr_assert_eq(stat(path_of(), &status), 0);
+    cr_assert_eq(utime(path_of(), &(struct utimbuf){}), 0);
+    return status.st_mtime != 0;
+}
+
+Test(storage_jobs_sqlite, waiting_workers_hear_of_jobs_and_not_of_heartbeats)
+{
+    struct store_jobs *jobs = open_jobs();
+    (void)was_touched();
+    cr_expect(nothing_for(jobs, "a", 0) && !was_touched());
+    add(jobs, "one", 0);
+    cr_expect(was_touched());
+    const struct store_job job = lease(jobs, "a", 0);
+    cr_expect(!was_touched());
+    finish(jobs, job, "proof", 1);
+    cr_expect(was_touched());
     store_jobs_close(jobs);
 }

@@ -21,6 +21,16 @@ static bool is_listed(const struct node_config *c, enum node_option option)
     return c->values[option].origin == NODE_ORIGIN_FILE;
 }
 
+/* Whether a choice stands on this line too, as in an inline table. */
+static bool is_shared(const struct node_config *file, const bool is_default[NODE_OPTIONS_COUNT],
+                      uint32_t line)
+{
+    for (enum node_option option = 0; option < NODE_OPTIONS_COUNT; option++)
+        if (is_listed(file, option) && !is_default[option] && file->values[option].line == line)
+            return true;
+    return false;
+}
+
 /* Fills the lines that repeat a default of the release that wrote them, and returns their number.
  */
 static uint32_t find_defaults(uint32_t lines[NODE_OPTIONS_COUNT], const struct node_config *file)
@@ -33,8 +43,11 @@ static uint32_t find_defaults(uint32_t lines[NODE_OPTIONS_COUNT], const struct n
     uint32_t count = 0;
     const bool good = parse(&defaults, td_bytes_of_text(earlier));
     TD_ASSERT(good);
+    bool is_default[NODE_OPTIONS_COUNT];
     for (enum node_option option = 0; option < NODE_OPTIONS_COUNT; option++)
-        if (is_listed(file, option) && node_config_same(file, &defaults, option))
+        is_default[option] = is_listed(file, option) && node_config_same(file, &defaults, option);
+    for (enum node_option option = 0; option < NODE_OPTIONS_COUNT; option++)
+        if (is_default[option] && !is_shared(file, is_default, file->values[option].line))
             lines[count++] = file->values[option].line;
     node_config_reset(&defaults);
     return count;
