@@ -82,7 +82,7 @@ function Portal({ site }: { site: Site }): JSX.Element {
   // A chain that does not answer must not hold up the others.
   const chains =
     useLoaded(
-      async () => (await Promise.all(site.destinations.map((url) => fetchChain(url).catch(() => [])))).flat(),
+      async () => (await Promise.all(site.destinations.map((url) => fetchChain(url, undefined, { trusted: true }).catch(() => [])))).flat(),
       [],
       (found) => found.length < site.destinations.length,
     ).value ?? [];

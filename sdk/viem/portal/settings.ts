@@ -69,7 +69,7 @@ export async function loadSite(): Promise<Site> {
   const destinations = settings.destinations.map((url) => urlOf("destinations", url)),
     fillers = (settings.fillers ?? []).map((url) => urlOf("fillers", url));
   allowOnly([rpc, l1Rpc, ...destinations, ...fillers]);
-  const chain: Chain = await fetchChain(rpc);
+  const chain: Chain = await fetchChain(rpc, undefined, { trusted: true });
   if (settings.explorer && walletsAccept(settings.explorer))
     chain.blockExplorers = { default: { name: "Explorer", url: settings.explorer } };
   return { ...settings, rpc, l1Rpc, destinations, fillers, chain, hasBridge: Boolean(l1Rpc && chain.sourceId) };

@@ -52,7 +52,7 @@ export function useSpeed({ client, site }: Session, { token, destination, amount
     (found) => (found?.some(({ available }) => available > 0n) ? OFFERS_MS : REFRESH_MS),
   ).value;
   const amount = amountOf(amountText, token),
-    best = offers && amount ? bestOffer(offers, amount) : undefined,
+    best = offers && amount ? bestOffer(offers, amount, { maxFee: amount }) : undefined,
     refusal = offers && token && !best ? whyNoOffer(offers, token, amount) : undefined;
   // The lowest fee shown for this token, route and amount. The user may have missed that a renewal has raised it.
   const route = [token?.l1, destination?.chain.id, amount].join(),
@@ -67,7 +67,7 @@ export function useSpeed({ client, site }: Session, { token, destination, amount
   async function confirm(token: Token, amount: bigint): Promise<FastOptions | undefined> {
     if (!isFast) return undefined;
     if (!best) throw new Error(refusal ?? "Wait for the fillers' offers.");
-    const now = bestOffer(await ask([best.url], token), amount);
+    const now = bestOffer(await ask([best.url], token), amount, { maxFee: amount });
     if (!now) throw new Error("The offer has changed. Check it, and press again.");
     if (now.fee > best.fee || now.fee > (shown.fee ?? 0n)) {
       shown.fee = now.fee;
