@@ -99,15 +99,17 @@ groups:
           description: Ordering waits at 3. The machine is too slow, or its disk is.
           runbook: docs/operate/watch.md#a-node-is-slow-or-behind
       - alert: TandemHeightsDiffer
+        # Nodes are scraped seconds apart, which is hundreds of blocks on a fast chain.  So a node is compared
+        # with the others' heights of a minute ago, which needs a scrape at least once a minute.
         expr: >-
-          max by (chain_id) (tandem_head_height * on (job, instance) group_left (chain_id) tandem_chain_info)
+          max by (chain_id) (tandem_head_height offset 1m * on (job, instance) group_left (chain_id) tandem_chain_info)
           - on (chain_id) group_right ()
           (tandem_head_height * on (job, instance) group_left (chain_id) tandem_chain_info) > 30
           unless on (instance) sum by (instance) (tandem_peers) == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is {{ $value }} blocks behind another node of its chain"
+          summary: "{{ $labels.instance }} is {{ $value }} blocks behind where its chain was a minute ago"
           description: It catches up, or cannot. Look at its /readyz.
           runbook: docs/operate/watch.md#a-node-is-slow-or-behind
       - alert: TandemRoundsTimeOut
@@ -321,7 +323,8 @@ groups:
           description: Run `tandem l1 status`; it says what they wait for.
           runbook: docs/operate/troubleshooting.md#nothing-reaches-l1
       - alert: TandemProofsLag
-        expr: tandem_proof_lag_blocks > 7200
+        # A fast chain makes so many blocks in minutes.
+        expr: tandem_proof_lag_blocks > 7200 and tandem_safe_height < tandem_head_height offset 1h
         for: 15m
         labels: {severity: warning}
         annotations:

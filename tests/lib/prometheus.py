@@ -17,7 +17,7 @@ def shortened(rules):
     """With a tenth of each duration."""
     def tenth(match):
         return f"{match[1]}{max(int(match[2]) * UNITS_S[match[3]] // 10, 6)}s"
-    return re.sub(r"(for: |\[)(\d+)([smhd])", tenth, rules).replace("seconds > 300", "seconds > 30")
+    return re.sub(r"(for: |offset |\[)(\d+)([smhd])", tenth, rules).replace("seconds > 300", "seconds > 30")
 
 
 def query(address, text):

@@ -66,7 +66,8 @@ FAULTS = {
     "L1BalanceRunsOut": {"l1_balance_ether": rising(-1, 200)},
     "L1Silent": {"l1_head_age_seconds": held(1, 600)},
     "BatchesWait": {"l1_batch_lag": held(0, 3)},
-    "ProofsLag": {"proof_lag_blocks": held(0, 8000)},
+    "ProofsLag": {"proof_lag_blocks": held(0, 8000), "safe_height": held(10**9, 0),
+                  "head_height": held(8000, 8000)},
     "BacklogHigh": {"backlog_units": held(0, 10**6), "backlog_bound_units": held(10**6, 10**6),
                     "proving_capacity": held(1, 1)},
     "BacklogBlocked": {"backlog_blocked": ON},
@@ -192,6 +193,18 @@ class Monitoring(unittest.TestCase):
                         "input_series": [at("n0", "tandem_quorum_margin", "", held(1, -1)),
                                          at("n0", "tandem_peers", "", f"1x{LAST}"),
                                          at("n0", "tandem_head_age_seconds", "", f"1x{LAST}")]}])
+
+    def test_a_fast_chain_whose_nodes_are_scraped_seconds_apart_is_healthy(self):
+        """It makes 100 blocks a second, and its proofs take ten minutes. Only `stuck` has a fault."""
+        def node(name, heights):
+            return [at(name, "tandem_head_height", "", heights), at(name, "tandem_peers", "", f"3x{LAST}"),
+                    at(name, "tandem_chain_info", 'chain_id="1"', f"1x{LAST}")]
+        series = [*node("n0", f"60000+6000x{LAST}"), *node("n1", f"61400+6000x{LAST}"),
+                  *node("stuck", f"60000+6000x{END} {60000 + 6000 * END}x{LAST - END}"),
+                  at("n0", "tandem_safe_height", "", f"0+6000x{LAST}"),
+                  at("n0", "tandem_proof_lag_blocks", "", f"60000x{LAST}")]
+        self.promtool([{"interval": "1m", "input_series": series, "promql_expr_test": [
+            firing("HeightsDiffer", END - 5), firing("HeightsDiffer", END + 15, "stuck"), firing("ProofsLag", END)]}])
 
     def test_a_node_is_down_until_it_answers_and_nothing_scraped_is_no_good_news(self):
         days = 3 * 24 * 12  # in steps of five minutes
