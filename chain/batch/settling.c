@@ -44,6 +44,20 @@ static bool proving(struct node_settling *out, const json_t *from)
     return stage != NULL && json_is_integer(first) && json_is_integer(last);
 }
 
+static struct node_proof_lag lag_of(const json_t *from)
+{
+    const char *turn = json_string_value(json_object_get(from, "turn"));
+    struct node_proof_lag lag = {.is_committed = json_is_true(json_object_get(from, "committed"))};
+    (void)number(&lag.l1_time_s, from, "l1Time");
+    (void)number(&lag.proven_s, from, "provenAt");
+    (void)number(&lag.batch, from, "batch");
+    (void)number(&lag.ended_s, from, "endedAt");
+    (void)number(&lag.late_after_s, from, "lateAfter");
+    if (turn == NULL || td_addr_parse(&lag.turn, turn, strlen(turn)) != TD_OK)
+        lag.turn = (struct td_addr){{0}};
+    return lag;
+}
+
 void node_settling_spend(struct node_settling *s, uint64_t day, uint64_t gwei)
 {
     if (s->spent_count == 0 || day > s->spent[s->spent_count - 1u].day) {
@@ -62,7 +76,7 @@ enum td_error node_settling_decode(struct node_settling *out, const json_t *root
     const char *state = json_string_value(json_object_get(root, "finalState"));
     const char *fallback = json_string_value(json_object_get(root, "dataFallback"));
     const char *unprovable = json_string_value(json_object_get(root, "unprovable"));
-    *out = (struct node_settling){.proves = false};
+    *out = (struct node_settling){.lag = lag_of(json_object_get(root, "lag"))};
     snprintf(out->unprovable, sizeof out->unprovable, "%s", unprovable == NULL ? "" : unprovable);
     out->mock_proofs = json_is_true(json_object_get(root, "mockProofs"));
     (void)number(&out->fault_since_s, root, "faultSince");

@@ -14,6 +14,8 @@
  *      "wrapFallbacks":0,"budgetOverruns":0,"budgetUntil":0,
  *      "faultSince":0,"unprovable":"why the guest cannot prove a batch, or empty",
  *      "mockProofs":false,"spent":[[20822,1500000],…],          gwei for gas, by day since 1970
+ *      "lag":{"l1Time":…,"provenAt":…,"batch":1,"endedAt":…,"lateAfter":…,"committed":true,
+ *             "turn":"0x…"},                                                chain/batch/lag.h
  *      "waits":"text for people, or empty"}                                                    */
 #pragma once
 
@@ -24,6 +26,7 @@
 
 #include "base/core/error.h"
 #include "base/core/types.h"
+#include "chain/batch/lag.h"
 
 #define NODE_SETTLING_FILE "status.json"
 /* Beside it: who makes this file asks `tandem settle` to stop waiting, which removes it. */
@@ -64,6 +67,7 @@ struct node_settling {
     uint64_t fault_since_s;  /* L1's time of the deployment's oldest fault that stands, or 0 */
     char unprovable[240];
     bool mock_proofs; /* L1's verifier is that of l1/calls/mock.h */
+    struct node_proof_lag lag;
     uint32_t spent_count;
     struct {
         uint64_t day, gwei;

@@ -229,6 +229,7 @@ static int round_of(struct settle *s)
                     s->now.committed - 1);
     settle_alerts_step(s);
     settle_mock_look(s);
+    settle_lag_step(s);
     settle_escape(s);
     if (s->config.secret == NULL)
         return NODE_EXIT_OK;

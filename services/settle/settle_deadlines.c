@@ -17,19 +17,24 @@ bool settle_is_late(const struct settle *s, const struct node_archive_batch *b)
     return s->l1.head.time >= b->closed.last_time + late_s(s);
 }
 
-static bool find_place(struct settle *s, const struct node_archive_batch *b, uint32_t *place)
+uint32_t settle_leader_of(const struct node_archive_batch *b)
 {
     struct bft_header header;
     struct td_reader r;
+    td_reader_init(&r, b->header, sizeof b->header);
+    bft_header_decode(&r, &header);
+    return header.proposer;
+}
+
+static bool find_place(struct settle *s, const struct node_archive_batch *b, uint32_t *place)
+{
     if ((s->signers.count == 0 || s->signers.epoch != b->closed.epoch) &&
         !settle_answered(s, node_l1_read_signers(&s->l1, &s->config.genesis->contract,
                                                  b->closed.epoch, &s->signers))) {
         s->signers.count = 0;
         return false;
     }
-    td_reader_init(&r, b->header, sizeof b->header);
-    bft_header_decode(&r, &header);
-    *place = s->hurry ? 0 : node_turn_place(&s->signers, header.proposer, &s->config.validator);
+    *place = s->hurry ? 0 : node_turn_place(&s->signers, settle_leader_of(b), &s->config.validator);
     return true;
 }
 

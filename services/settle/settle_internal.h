@@ -19,6 +19,7 @@
  *     settle_evict.c   evictions that the node has collected
  *     settle_escape.c  checking escape batches
  *     settle_alerts.c  faults, and batches that the guest cannot prove
+ *     settle_lag.c     how far proofs are behind, for the pages
  *     settle_status.c  status.json (chain/batch/settling.h)
  *     legacy/          chains with the contracts, batches or guest of an earlier release */
 #pragma once
@@ -263,6 +264,12 @@ struct settle_mock {
     uint64_t committed;
 };
 
+struct settle_lag {
+    bool has_looked; /* since the start, and then L1 had so many proven batches: */
+    uint64_t proven;
+    struct bft_set signers; /* of the oldest unproven batch; count 0: not read */
+};
+
 struct settle {
     struct node_settle_config config;
     struct node_worker c;  /* programs and job store; it proves nothing */
@@ -310,6 +317,7 @@ struct settle {
     struct settle_unsent unsent;
     struct settle_alerts alerts;
     struct settle_mock mock;
+    struct settle_lag lag;
 };
 
 uint64_t settle_now_ms(void);
@@ -347,6 +355,10 @@ const struct settle_trial *settle_try(struct settle *s, const char *name,
 
 /* ---- settle_deadlines.c */
 
+/* Returns the index, in its epoch's set, of the leader of the batch's last block. */
+uint32_t settle_leader_of(const struct node_archive_batch *b);
+/* Fills s->told.lag.  What L1 does not answer is left out, and holds up nothing. */
+void settle_lag_step(struct settle *s);
 /* A call about batch `b` is due, or its proof: is it ours yet?  services/settle/turn.h. */
 bool settle_is_my_turn(struct settle *s, struct node_turn *turn,
                        const struct node_archive_batch *b);

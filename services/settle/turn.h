@@ -21,6 +21,13 @@ static inline uint32_t node_turn_place(const struct bft_set *set, uint32_t leade
                                   : (index + set->count - leader % set->count) % set->count;
 }
 
+/* Returns who has that place, which is below set->count. */
+static inline struct td_addr node_turn_member(const struct bft_set *set, uint32_t leader,
+                                              uint32_t place)
+{
+    return set->v[(leader + place) % set->count].addr;
+}
+
 /* Work `number` is due: has everybody before `place` had `each_ms` for it? */
 static inline bool node_turn_is_mine(struct node_turn *t, uint64_t number, uint32_t place,
                                      uint64_t each_ms, uint64_t now_ms)
