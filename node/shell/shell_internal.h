@@ -309,6 +309,7 @@ struct shell_turns {
     int64_t started_ns; /* 0: the core has made no step */
     struct bft_slot at; /* after the last step, as is `signer` */
     uint16_t signer;
+    bool is_counting; /* a block that was made since the start has become final */
 };
 
 struct node_shell {

@@ -81,11 +81,16 @@ void shell_slots_note(struct node_shell *s, const struct bft_header *h)
     bool was_up = false;
     if (bft_leader_of(s->replica, h->epoch, h->round) == BFT_NO_SIGNER)
         return;
-    s->slots_of[h->proposer].proposed++;
+    /* The counts begin at the start: not with the blocks that a node catches up with, nor with the
+     * rounds before the first one that it sees made. */
+    const uint32_t weight = s->turns.is_counting ? 1u : 0u;
+    const uint64_t up_ms = (uint64_t)(shell_mono(s) - s->turns.started_ns) / 1000000u;
+    s->turns.is_counting |= s->turns.started_ns != 0 && h->ts_ms + up_ms >= shell_time_ms(s);
+    s->slots_of[h->proposer].proposed += s->turns.is_counting ? 1u : 0u;
     for (uint64_t round = h->parent_round + 1u; round < h->round; round++) {
         const uint16_t leader = bft_leader_of(s->replica, h->epoch, round);
-        s->slots_of[leader].missed++;
-        s->stats.missed_leader_slots += leader == s->view.signer ? 1u : 0u;
+        s->slots_of[leader].missed += weight;
+        s->stats.missed_leader_slots += leader == s->view.signer ? weight : 0u;
         if (leader == s->view.signer && count < sizeof causes) {
             causes[count] = (uint8_t)cause_of(s, h, round);
             was_up |= causes[count++] != NODE_MISS_DOWN;

@@ -183,9 +183,12 @@ class Turns(OnNetwork):
         own, counted = self.report(node=3), net.node_status(2)["validators"]
         self.assertEqual(sum(own["causes"].values()), self.total(own, "missed"))
         self.assertEqual(sum(own["missedAfter"].values()), self.total(own, "missed"))
+        early = net.height(2) - sum(member["blocks_proposed"] for member in counted)  # made before n2 had started
         for member in counted:
             report = self.report(member["address"], node=2)
-            self.assertEqual((self.total(report, "blocks"), self.total(report, "missed")),
+            before, first = (net.rpc(2)("tandem_getTurns", member["address"], hex(last)) for last in (early, early + 1))
+            blocks, missed = int(before["blocks"], 16) if before else 0, int(first["missed"], 16)
+            self.assertEqual((self.total(report, "blocks") - blocks, self.total(report, "missed") - missed),
                              (member["blocks_proposed"], member["missed_slots"]))
         text = self.tandem("validator", "report", node=3).stdout
         self.assertRegex(text, rf"\n  no signer +{own['causes']['noSigner']}\n")
