@@ -270,11 +270,13 @@ static void validators(struct frame *f, const json_t *s, unsigned most)
             line(f, DIM, "  and %zu more", all - i);
             return;
         }
+        char round[24] = "-";
+        if (number(v, "last_vote_round") > 0)
+            snprintf(round, sizeof round, "%" PRIu64, number(v, "last_vote_round"));
         line(f, yes(v, "online") ? PLAIN : RED,
-             "  %s %-6s stake %-4" PRIu64 " voted in %-7" PRIu64 " missed %-4" PRIu64
-             " %5.1f ms%s%s",
+             "  %s %-6s stake %-4" PRIu64 " voted in %-7s missed %-4" PRIu64 " %5.1f ms%s%s",
              who(name, s, text(v, "address"), true), yes(v, "online") ? "online" : "away",
-             number(v, "stake"), number(v, "last_vote_round"), number(v, "missed_slots"),
+             number(v, "stake"), round, number(v, "missed_slots"),
              (double)number(v, "rtt_us") / 1000.0, yes(v, "self") ? "  this node" : "",
              yes(v, "leader") ? "  leads" : "");
     }

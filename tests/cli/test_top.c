@@ -64,7 +64,7 @@ Test(top, shows_the_way_to_l1_names_and_missed_slots)
         "\nproving batch 1\n",
         "  Zürich 東京          away",
         "  a?b?c                away",
-        "missed 7 ",
+        "voted in -       missed 7 ",
         "0  Zürich 東京\n"};
     char *text = frame_of(STATUS, (struct node_top_size){60, 120}, false);
     for (size_t i = 0; i < sizeof PARTS / sizeof PARTS[0]; i++)
