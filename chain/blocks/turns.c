@@ -65,19 +65,19 @@ static enum td_error load_row(struct reading *k, enum node_cert kind, uint64_t n
     return store_chain_cert(k->reader, kind, number, &k->arena, out);
 }
 
-static enum td_error read_set(struct reading *k)
+static enum td_error read_set(struct reading *k, struct bft_set *out)
 {
     struct td_bytes members;
     uint64_t since = 0;
     enum td_error err = store_chain_cert_last(k->reader, NODE_CERT_SET, k->epoch, &since);
     if (err == TD_E_NOTFOUND || (err == TD_OK && since <= k->config.genesis.epoch)) {
-        bft_set_advance(&k->out->set, &k->config.schedule[0], k->epoch);
+        bft_set_advance(out, &k->config.schedule[0], k->epoch);
         return TD_OK;
     }
     if (err == TD_OK)
         err = load_row(k, NODE_CERT_SET, since, &members);
-    if (err == TD_OK && bft_set_decode(&k->out->set, k->epoch, members.ptr, members.len,
-                                       k->config.validators_max) != TD_OK)
+    if (err == TD_OK &&
+        bft_set_decode(out, k->epoch, members.ptr, members.len, k->config.validators_max) != TD_OK)
         err = TD_E_CORRUPT;
     return err;
 }
@@ -193,7 +193,7 @@ static enum td_error count_missed(struct reading *k, const struct led *block, ui
 
 static enum td_error read_all(struct reading *k)
 {
-    enum td_error err = read_set(k);
+    enum td_error err = read_set(k, &k->out->set);
     if (err == TD_OK)
         err = read_blocks(k);
     if (err == TD_OK && (err = read_table(k)) == TD_E_NOTFOUND)
@@ -203,8 +203,9 @@ static enum td_error read_all(struct reading *k)
     return err;
 }
 
-enum td_error node_turns_read(struct node_turns *out, const struct node_genesis *g,
-                              struct store_chain_reader *r, uint64_t last)
+/* With room for the blocks of the epoch up to `last`.  The caller frees *out. */
+static enum td_error new_reading(struct reading **out, const struct node_genesis *g,
+                                 struct store_chain_reader *r, uint64_t last)
 {
     struct bft_config config;
     node_genesis_bft(g, &config, NULL);
@@ -215,17 +216,48 @@ enum td_error node_turns_read(struct node_turns *out, const struct node_genesis 
     struct reading *k = calloc(1, sizeof *k + (last - base) * sizeof k->led[0]);
     if (k == NULL)
         return TD_E_NOMEM;
-    memset(out, 0, sizeof *out);
-    out->last = last;
-    out->own = BFT_NO_SIGNER;
-    k->out = out;
     k->genesis = g;
     k->reader = r;
     k->config = config;
     k->epoch = epoch;
     k->base = base;
     td_arena_init(&k->arena, k->room, sizeof k->room);
-    const enum td_error err = read_all(k);
+    *out = k;
+    return TD_OK;
+}
+
+enum td_error node_turns_read(struct node_turns *out, const struct node_genesis *g,
+                              struct store_chain_reader *r, uint64_t last)
+{
+    struct reading *k;
+    enum td_error err = new_reading(&k, g, r, last);
+    if (err != TD_OK)
+        return err;
+    memset(out, 0, sizeof *out);
+    out->last = last;
+    out->own = BFT_NO_SIGNER;
+    k->out = out;
+    err = read_all(k);
+    free(k);
+    return err;
+}
+
+enum td_error node_turns_leader(struct td_addr *out, const struct node_genesis *g,
+                                struct store_chain_reader *r, uint64_t height)
+{
+    struct reading *k;
+    struct bft_set set;
+    struct node_block b;
+    enum td_error err = new_reading(&k, g, r, height);
+    if (err != TD_OK)
+        return err;
+    err = read_set(k, &set);
+    if (err == TD_OK)
+        err = load_block(k, height, &b);
+    if (err == TD_OK && b.header.proposer >= set.count)
+        err = TD_E_CORRUPT;
+    if (err == TD_OK)
+        *out = set.v[b.header.proposer].addr;
     free(k);
     return err;
 }

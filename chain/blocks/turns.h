@@ -51,6 +51,10 @@ struct node_turns {
 TD_MUST_CHECK enum td_error node_turns_read(struct node_turns *out, const struct node_genesis *g,
                                             struct store_chain_reader *r, uint64_t last);
 
+/* Gives the address of the proposer of the block at `height`.  Errors as node_turns_read. */
+TD_MUST_CHECK enum td_error node_turns_leader(struct td_addr *out, const struct node_genesis *g,
+                                              struct store_chain_reader *r, uint64_t height);
+
 /* Writes the row NODE_CERT_LEADERS. */
 void node_leaders_row_encode(uint8_t out[NODE_LEADERS_ROW_BYTES], const struct td_hash *seed,
                              const struct bft_bitmap *excluded, uint16_t own);

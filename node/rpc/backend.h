@@ -31,6 +31,7 @@ struct node_rpc_status {
     uint64_t head_age_ms;
     struct node_rpc_peer_count peers;
     bool syncing;
+    bool is_stalled; /* it has had no block for ten intervals */
     const char *name;
 };
 

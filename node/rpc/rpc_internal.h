@@ -116,6 +116,7 @@ struct node_rpc_call {
 
 /* Answers tandem_getTurns, on a worker (methods_turns.c). */
 void node_rpc_get_turns(struct node_rpc_call *c);
+void node_rpc_get_leader(struct node_rpc_call *c);
 
 /* After prepare: recover the senders of the calls' signed_tx, together (methods_tx.c). */
 void node_rpc_recover_senders(struct node_rpc_call *calls, uint32_t count,

@@ -568,6 +568,7 @@ const struct node_rpc_method DEV_CONTROL[] = {
     {.name = "tandem_getChunk", .prepare = needs_network},
     {.name = "tandem_getEnvelopeKeys", .prepare = needs_network},
     {.name = "tandem_getFinality", .prepare = needs_network},
+    {.name = "tandem_getLeader", .prepare = needs_network},
     {.name = "tandem_getTurns", .prepare = needs_network},
     {.name = "tandem_getMessageProof", .prepare = needs_network},
     {.name = "tandem_getQuorumCertificate", .prepare = needs_network},

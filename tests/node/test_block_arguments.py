@@ -58,7 +58,7 @@ OTHERS = re.compile(r"ByHash|ByBlockHash|getUncleBy|^(net|web3|txpool)_|Filter|u
                     r"^eth_(accounts|\w*[bB]aseFee|blockNumber|chainId|config|gasPrice|max\w+|syncing|\w+Receipt)$|"
                     r"getRawTransaction$|^trace_(get|\w*[tT]ransaction)$|^ots_(getApi|getContr|getInt|getTrans|search)|"
                     r"^tandem_(consensus|status|validators|l1\w+|"
-                    r"get(Batch|Chunk|Env|Mess|Quorum|Req|Trans|Turns|Twin|With))")
+                    r"get(Batch|Chunk|Env|Leader|Mess|Quorum|Req|Trans|Turns|Twin|With))")
 
 
 def filled(arguments, block):

@@ -2,7 +2,11 @@
 
 #include <string.h>
 
+#include "base/core/hex.h"
 #include "consensus/message.h"
+
+/* Batches have no index by hash, so the newest ones are compared. */
+#define BATCHES_SEARCHED 100u
 
 static uint64_t latest(const struct node_rpc_call *c)
 {
@@ -68,6 +72,22 @@ bool node_rpc_batch_of(struct node_rpc_call *c, uint64_t height, struct node_arc
     return lacks ? found(c, TD_E_NOTFOUND) : not_yet(c);
 }
 
+static bool batch_by_hash(struct node_rpc_call *c, size_t i, struct node_archive_batch *out)
+{
+    struct td_hash hash;
+    uint64_t count;
+    if (!node_rpc_param_hash(c, i, &hash) || !count_closed(c, &count))
+        return false;
+    for (uint64_t back = 1; back <= count && back <= BATCHES_SEARCHED; back++) {
+        const enum td_error err = node_archive_batch(c->rpc->backend.archive, count - back, out);
+        if (err == TD_E_NOTFOUND)
+            break;
+        if (err != TD_OK || td_hash_eq(&out->hash, &hash))
+            return found(c, err);
+    }
+    return not_yet(c);
+}
+
 bool node_rpc_param_batch(struct node_rpc_call *c, size_t i, struct node_archive_batch *out)
 {
     const json_t *v = node_rpc_param(c, i);
@@ -80,6 +100,8 @@ bool node_rpc_param_batch(struct node_rpc_call *c, size_t i, struct node_archive
         return err == TD_E_NOTFOUND ? not_yet(c)
                                     : err == TD_OK && node_rpc_batch_of(c, number, out);
     }
+    if (json_string_length(v) == TD_HASH_TEXT_BYTES - 1u)
+        return batch_by_hash(c, i, out);
     const bool newest = json_is_string(v) && strcmp(json_string_value(v), "latest") == 0;
     if ((!newest && !node_rpc_param_u64(c, i, &number)) || !count_closed(c, &count))
         return false;

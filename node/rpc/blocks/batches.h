@@ -13,7 +13,8 @@ bool node_rpc_keeps_batches(struct node_rpc_call *c);
 /* Counts the batches that L1's contract has finalized; 0 if L1 was never read. */
 uint64_t node_rpc_batches_finalized(const struct node_rpc_call *c);
 
-/* Argument i: a batch's number, "latest", or one of its blocks as an object of EIP-1898. */
+/* Argument i: a batch's number, a recent one's hash, "latest", or one of its blocks as an object of
+ * EIP-1898. */
 bool node_rpc_param_batch(struct node_rpc_call *c, size_t i, struct node_archive_batch *out);
 /* Cost: a file for each halving of the number of batches. */
 bool node_rpc_batch_of(struct node_rpc_call *c, uint64_t height, struct node_archive_batch *out);

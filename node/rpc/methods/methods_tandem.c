@@ -205,6 +205,7 @@ static void status(struct node_rpc_call *c)
     put_quantity(t, "attested", s.view.attested_height);
     put_quantity(t, "highestKnown", s.highest_known);
     put_quantity(t, "headAgeMs", s.head_age_ms);
+    put_bool(t, "stalled", s.is_stalled);
     node_text_key(t, "peers");
     node_text_open(t, '{');
     put_quantity(t, "in", s.peers.in);
@@ -575,6 +576,7 @@ const struct node_rpc_method NODE_RPC_TANDEM[] = {
     {.name = "tandem_getBatch", .prepare = batch},
     {.name = "tandem_getBatchProof", .prepare = batch_proof},
     {.name = "tandem_getChunk", .prepare = chunk},
+    {.name = "tandem_getLeader", .prepare = node_rpc_get_leader},
     {.name = "tandem_getTurns", .prepare = node_rpc_get_turns},
     {.name = "tandem_getTwin", .prepare = twin},
     {.name = "tandem_getMessageProof", .prepare = message_proof},

@@ -1,4 +1,4 @@
-/* tandem_getTurns: chain/blocks/turns.h for the dashboard and for operators' own tools. */
+/* tandem_getTurns and tandem_getLeader: chain/blocks/turns.h for the dashboard and other tools. */
 #include <stdlib.h>
 
 #include "chain/blocks/turns.h"
@@ -49,6 +49,16 @@ static void put_turns(struct node_text *t, const struct node_turns *turns,
     node_text_close(t, '}');
 }
 
+static void finish(struct node_rpc_call *c, enum td_error err)
+{
+    if (err == TD_E_NOTFOUND) {
+        node_rpc_answer_null(c);
+        return;
+    }
+    node_rpc_fail_error(c, err, "turns");
+    node_rpc_answer(c);
+}
+
 void node_rpc_get_turns(struct node_rpc_call *c)
 {
     struct node_rpc_block_ref ref;
@@ -65,10 +75,21 @@ void node_rpc_get_turns(struct node_rpc_call *c)
     if (err == TD_OK)
         put_turns(&c->out, turns, &validator);
     free(turns);
-    if (err == TD_E_NOTFOUND) {
-        node_rpc_answer_null(c);
+    finish(c, err);
+}
+
+void node_rpc_get_leader(struct node_rpc_call *c)
+{
+    struct node_rpc_block_ref ref;
+    struct td_addr leader;
+    uint64_t height;
+    if (!node_rpc_params(c, 1, 1) || !node_rpc_param_state_block(c, 0, &ref))
         return;
-    }
-    node_rpc_fail_error(c, err, "turns");
-    node_rpc_answer(c);
+    enum td_error err = node_rpc_height(c, &ref, &height);
+    struct store_chain_reader *r = err == TD_OK ? node_rpc_reader(c->worker, &err) : NULL;
+    if (err == TD_OK)
+        err = node_turns_leader(&leader, c->rpc->backend.genesis, r, height);
+    if (err == TD_OK)
+        node_text_hex(&c->out, leader.b, TD_ADDR_BYTES);
+    finish(c, err);
 }
