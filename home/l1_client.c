@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/core/hex.h"
 #include "common/exit_codes.h"
 #include "common/keys/token.h"
 #include "home/home.h"
@@ -79,6 +80,20 @@ bool node_l1_await_fresh(FILE *err, struct l1_rpc *rpc)
         sleep(1);
     }
     return true;
+}
+
+struct td_addr node_l1_beneficiary(const struct node_cli *cli)
+{
+    const char *named = node_config_text(&cli->config, NODE_OPT_L1_BENEFICIARY);
+    char path[NODE_PATH_BYTES];
+    struct node_key_file key = {.readable = false};
+    if (named[0] != '\0') {
+        key.readable = td_addr_parse(&key.addr, named, strlen(named)) == TD_OK;
+    } else if (node_config_text(&cli->config, NODE_OPT_L1_KEYSTORE)[0] != '\0') {
+        node_cli_path(path, cli, NODE_OPT_L1_KEYSTORE, "");
+        node_home_key_look(&key, path);
+    }
+    return key.readable ? key.addr : (struct td_addr){{0}};
 }
 
 enum l1_tag node_l1_final(const struct node_config *config)

@@ -23,6 +23,9 @@ TD_MUST_CHECK enum td_error node_l1_rpc_new(struct l1_rpc **out, const struct no
 /* Blocks of L1 that count. */
 enum l1_tag node_l1_final(const struct node_config *config);
 
+/* Returns whom this home's proofs pay, or zero. */
+struct td_addr node_l1_beneficiary(const struct node_cli *cli);
+
 /* The account's secret: 64 hex digits in `file`, or [l1] keystore when that is NULL.  Either is for
  * its owner's eyes only.  An exit code. */
 int node_l1_secret(const struct node_cli *cli, FILE *err, const char *file,

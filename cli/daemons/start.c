@@ -211,6 +211,7 @@ static int run(struct starting *s, bool settles, FILE *err)
     if (s->has_key && !node_home_has_guard(&s->cli))
         return node_home_guard_fail(&s->cli, err, TD_E_NOTFOUND, NULL);
     s->run.config = &s->cli.config;
+    s->run.cli = &s->cli;
     s->run.genesis = &s->genesis;
     s->run.secp = s->secp;
     s->run.key = s->has_key ? &s->key : NULL;

@@ -13,9 +13,9 @@
 #include "cli/validator/validator_internal.h"
 #include "common/exit_codes.h"
 #include "home/argument.h"
+#include "home/l1_client.h"
 #include "l1/calls/earnings.h"
 
-#define DAYS_DEFAULT 7u
 #define DAY_S 86400u
 #define GWEI UINT64_C(1000000000)
 
@@ -110,21 +110,6 @@ static int read_turns(struct report *r)
 
 /* ---- money */
 
-/* Returns whom this home's proofs pay, or zero. */
-static struct td_addr own_prover(const struct report *r)
-{
-    const char *named = node_config_text(&r->cli->config, NODE_OPT_L1_BENEFICIARY);
-    char path[NODE_PATH_BYTES];
-    struct node_key_file key = {.readable = false};
-    if (named[0] != '\0') {
-        key.readable = td_addr_parse(&key.addr, named, strlen(named)) == TD_OK;
-    } else if (node_config_text(&r->cli->config, NODE_OPT_L1_KEYSTORE)[0] != '\0') {
-        node_cli_path(path, r->cli, NODE_OPT_L1_KEYSTORE, "");
-        node_home_key_look(&key, path);
-    }
-    return r->is_own && key.readable ? key.addr : (struct td_addr){{0}};
-}
-
 static int read_earnings(struct report *r)
 {
     const struct node_stakes *s = &r->v->stakes;
@@ -133,7 +118,7 @@ static int read_earnings(struct report *r)
                                               .registry = s->registry,
                                               .chain_id = r->v->l1.genesis.chain_id,
                                               .validator = r->member,
-                                              .prover = own_prover(r),
+                                              .prover = node_l1_beneficiary(r->cli),
                                               .today = r->today,
                                               .day_count = (uint32_t)r->day_count};
     const enum td_error err = node_earnings_read(&r->earnings, &query);
@@ -326,7 +311,7 @@ int validator_report(struct validator_command *v)
     TD_ASSERT(r != NULL && (r->missed_after = json_object()) != NULL);
     r->v = v;
     r->cli = &v->l1.prover.cli;
-    r->day_count = DAYS_DEFAULT;
+    r->day_count = NODE_EARNINGS_DAYS_DEFAULT;
     const int code = gather(r);
     json_t *root = code == NODE_EXIT_OK ? describe(r) : NULL;
     if (root != NULL && r->cli->json) {

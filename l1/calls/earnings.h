@@ -6,6 +6,7 @@
 
 #include "l1/calls/calls.h"
 
+#define NODE_EARNINGS_DAYS_DEFAULT 7u
 #define NODE_EARNINGS_DAYS_MAX 366u
 
 struct node_earnings_query {

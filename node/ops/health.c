@@ -140,12 +140,17 @@ void node_ops_online(const struct node_ops_view *v, struct node_ops_online *out)
         out->needed = (uint32_t)(v->quorum_stake / each + (v->quorum_stake % each > 0 ? 1u : 0u));
 }
 
+uint64_t node_ops_patience_ns(uint64_t block_interval_ns)
+{
+    uint64_t limit = block_interval_ns > UINT64_MAX / STOPPED_INTERVALS
+                         ? UINT64_MAX
+                         : STOPPED_INTERVALS * block_interval_ns;
+    return limit > STOPPED_MIN_NS ? limit : STOPPED_MIN_NS;
+}
+
 uint64_t node_ops_stopped_after(const struct node_ops_view *v)
 {
-    uint64_t limit = v->block_interval_ns > UINT64_MAX / STOPPED_INTERVALS
-                         ? UINT64_MAX
-                         : STOPPED_INTERVALS * v->block_interval_ns;
-    return limit > STOPPED_MIN_NS ? limit : STOPPED_MIN_NS;
+    return node_ops_patience_ns(v->block_interval_ns);
 }
 
 __attribute__((format(printf, 3, 4))) static void
@@ -198,6 +203,15 @@ static bool votes_needed(const struct node_ops_view *v)
     for (uint32_t i = 0; i < v->validator_count; i++)
         own += v->validators[i].self && v->validators[i].online ? v->validators[i].stake : 0;
     return own > 0 && on.stake - own < v->quorum_stake;
+}
+
+const char *node_ops_what_stopped(const struct node_ops_view *v)
+{
+    if (v->shutting_down || v->core.mode == BFT_MODE_HALTED || v->diverged ||
+        v->storage_error != NULL || v->read_only || v->history_gone || v->sync == NODE_SYNC_BEHIND)
+        return "node";
+    const bool is_the_chain = v->validator_count == 1 && v->validators[0].self;
+    return v->peer_count == 0 && !is_the_chain ? "unknown" : "chain";
 }
 
 /* The first that applies: what stops this node comes before what stops all. */
@@ -402,6 +416,8 @@ static void settlement(const struct node_ops_view *v, struct node_component_heal
     const bool held = s != NULL && node_ops_settle_problem(s, problem);
     if (held)
         say(h, v->backlog.paused ? NODE_NOT_READY : NODE_AFFECTED, "%s", problem);
+    else if (s != NULL && v->backlog.state == NODE_BACKLOG_OPEN && node_ops_proofs_late(s, problem))
+        say(h, NODE_AFFECTED, "%s", problem);
     else if (s != NULL && s->data_fallback[0] != '\0')
         say(h, NODE_AFFECTED, "the committee is absent, so data goes to L1: %.140s",
             s->data_fallback);

@@ -2,7 +2,8 @@
 dashboard_parts = []
 foreach name : ['address.js', 'batches.js', 'blocks.js', 'bridge.js', 'dom.js', 'format.js', 'main.js', 'node.js',
   'overview.js', 'progress.js', 'search.js', 'style.css', 'transaction.js',
-  'abi.js', 'holdings.js', 'signatures.js', 'tokens.js', 'trace.js', 'transfers.js', 'validators.js']
+  'abi.js', 'holdings.js', 'signatures.js', 'tokens.js', 'trace.js', 'transfers.js', 'validators.js',
+  'earnings.js', 'settlement.js', 'stale.js']
   dashboard_parts += files('dashboard' / name)
 endforeach
 dashboard_page = custom_target('dashboard-page', input: 'dashboard/index.html', output: 'dashboard.html',
@@ -12,6 +13,7 @@ dashboard_c = custom_target('dashboard', input: dashboard_page, output: 'dashboa
   command: [find_program('python3'), files('embed.py'), '@INPUT@', 'node_ops_dashboard', '@OUTPUT@'])
 node_ops_deps = [base_host, consensus, executor]
 node_ops_lib = static_library('node_ops',
-  'duty.c', 'fleet.c', 'health.c', 'histogram.c', 'metrics.c', 'page.c', 'standing.c', 'status.c', 'text.c', dashboard_c,
+  'duty.c', 'fleet.c', 'health.c', 'histogram.c', 'lag.c', 'metrics.c', 'page.c', 'standing.c', 'status.c', 'text.c',
+  dashboard_c,
   include_directories: root, dependencies: node_ops_deps, c_args: command_args)
 node_ops = declare_dependency(link_with: node_ops_lib, dependencies: node_ops_deps)

@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 #include "base/core/types.h"
+#include "chain/batch/lag.h"
 #include "consensus/replica.h"
 #include "l1/calls/l1.h"
 #include "node/mempool/mempool.h"
@@ -120,6 +121,8 @@ struct node_ops_settling {
     bool fault_stands;    /* on any chain of the deployment */
     char unprovable[240]; /* why the guest cannot prove a batch; empty: it can */
     char waits[240];      /* why nothing goes on; empty: it does */
+    struct node_proof_lag lag;
+    uint64_t now_s; /* by this node's clock, or by L1's if that is ahead */
 };
 
 /* Whether this node votes for transactions, by the bound on unproven work.  [P-7.7] */
@@ -331,6 +334,9 @@ enum node_health node_ops_health(const struct node_ops_view *view,
 bool node_ops_settle_problem(const struct node_ops_settling *s, char out[NODE_REASON_BYTES]);
 /* Why blocks have stopped, in a person's words ("2 of 4 online, need 3"); false: they come. */
 bool node_ops_cause(const struct node_ops_view *view, char out[NODE_REASON_BYTES]);
+
+/* Returns the nanoseconds without a block after which such a chain's blocks count as stopped. */
+uint64_t node_ops_patience_ns(uint64_t block_interval_ns);
 
 /* Returns the mode's name, which is the same in /status and JSON-RPC. */
 const char *node_ops_mode(enum bft_mode mode);

@@ -23,6 +23,13 @@ void node_ops_online(const struct node_ops_view *v, struct node_ops_online *out)
 
 /* Returns the nanoseconds without a block after which blocks count as stopped. */
 uint64_t node_ops_stopped_after(const struct node_ops_view *v);
+/* While node_ops_cause has one: "node", so that the chain may go on without it; "chain"; or
+ * "unknown" for a node without peers. */
+const char *node_ops_what_stopped(const struct node_ops_view *v);
+/* Whether the oldest unproven batch is late; then `out` says so. */
+bool node_ops_proofs_late(const struct node_ops_settling *s, char out[NODE_REASON_BYTES]);
+/* Appends the members "last_proof_age_ms" and "unproven", with a comma before them. */
+void node_ops_lag_status(struct node_ops_text *t, const struct node_ops_settling *s);
 /* Begins a family of metrics; `name` is without the prefix. */
 void node_ops_family(struct node_ops_text *t, const char *name, const char *type, const char *help);
 /* Appends the member "duty" with a comma before it. */

@@ -189,6 +189,8 @@ static void settling(struct node_ops_text *t, const struct node_ops_view *v)
     hex(t, s->final_state.b, sizeof s->final_state.b);
     node_ops_print(t, ",\"unproven_units\":%" PRIu64 ",\"mock_proofs\":%s",
                    v->backlog.unproven_units, s->mock_proofs ? "true" : "false");
+    node_ops_print(t, ",\"age_ms\":%" PRIu64, s->age_ms);
+    node_ops_lag_status(t, s);
     account(t, v->l1);
     list(t, "transactions", s->transactions);
     list(t, "spent", s->spent);
@@ -282,6 +284,8 @@ void node_ops_status(struct node_ops_text *t, const struct node_ops_view *v)
         v->mempool.queued, v->mempool.held, v->mempool.bytes, v->mempool_max_txs);
     node_ops_print(t, "\"ordering\":\"%s\",", v->by_arrival ? "arrival" : "tip");
     string(t, "cause", stopped ? cause : NULL);
+    node_ops_append(t, ",", 1);
+    string(t, "stopped", stopped ? node_ops_what_stopped(v) : NULL);
     protocol(t, v);
     health(t, v);
     node_ops_duty_status(t, v);

@@ -42,11 +42,14 @@ static void status(void *self, struct node_rpc_status *out)
     struct node_shell_status s;
     node_shell_status(r->shell, &s);
     const uint64_t now = s.now_ms;
-    *out = (struct node_rpc_status){.view = s.view,
-                                    .highest_known = s.highest_known,
-                                    .head_age_ms = now > s.head_ts_ms ? now - s.head_ts_ms : 0,
-                                    .syncing = s.sync != NODE_SYNC_CURRENT,
-                                    .name = r->o.name};
+    *out = (struct node_rpc_status){
+        .view = s.view,
+        .highest_known = s.highest_known,
+        .head_age_ms = now > s.head_ts_ms ? now - s.head_ts_ms : 0,
+        .syncing = s.sync != NODE_SYNC_CURRENT,
+        .is_stalled =
+            s.head_age_ns >= node_ops_patience_ns(r->o.genesis->block_interval_ms * 1000000u),
+        .name = r->o.name};
     struct p2p_net *net = node_shell_net(r->shell);
     for (uint32_t i = 0; net != NULL && i < P2P_PEERS_MAX; i++) {
         struct p2p_peer_info info;

@@ -37,6 +37,8 @@ static void show(struct run *r, const struct node_settling *s, const json_t *sta
         .final_block = s->last_block.finalized,
         .final_state = s->final_state,
         .batch_lag = s->batches.closed - s->batches.committed,
+        .lag = s->lag,
+        .now_s = now / 1000u > s->lag.l1_time_s ? now / 1000u : s->lag.l1_time_s,
         .proving = s->proves,
         .part = s->part,
         .segments_done = s->segments_done,
@@ -131,4 +133,7 @@ void run_look_at_l1(struct run *r)
         raise_to(&r->finalized, p.is_unsaved ? 0 : p.final_block, node_shell_head(r->shell));
     }
     r->backlog = node_shell_backlog(r->shell, look_at_settle(r));
+    /* The node reads L1 itself, and goes on when `tandem settle` does not. */
+    if (r->backlog.committed > r->settling.committed)
+        r->settling.committed = r->backlog.committed;
 }

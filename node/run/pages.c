@@ -7,7 +7,7 @@
 #include "common/codes.h"
 #include "node/rpc/index/indexer.h"
 #include "node/rpc/index/lookups.h"
-#include "node/run/run_internal.h"
+#include "node/run/earnings.h"
 #include "storage/files.h"
 #include "td_version.h"
 
@@ -36,6 +36,7 @@ static const char *const DASHBOARD_METHODS[] = {"debug_traceTransaction",
                                                 "ots_searchTransactionsBefore",
                                                 "tandem_getBatch",
                                                 "tandem_getDataMode",
+                                                "tandem_getLeader",
                                                 "tandem_getTurns",
                                                 "tandem_getTwin",
                                                 "tandem_getWithdrawals",
@@ -427,7 +428,7 @@ static void on_page(void *ctx, struct node_http_request *q, enum node_http_kind 
                                     "signatures", r->o.page_files.signatures));
         return;
     }
-    if (run_portal(r, q, path))
+    if ((dashboard && run_earnings(r, q, path)) || run_portal(r, q, path))
         return;
     fill(r, &view);
     int status = node_ops_page(&text, &view, path, dashboard,

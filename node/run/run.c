@@ -14,6 +14,7 @@
 #include "common/exit_codes.h"
 #include "home/notify.h"
 #include "node/rpc/index/lookups.h"
+#include "node/run/earnings.h"
 #include "node/run/latency.h"
 #include "node/run/peers.h"
 #include "node/run/run_internal.h"
@@ -308,6 +309,7 @@ static void close_node(struct run *r)
 static void stop(struct run *r)
 {
     close_node(r);
+    run_earnings_stop(r);
     run_pools_stop(r);
     for (size_t i = 0; i < sizeof r->signals / sizeof r->signals[0]; i++)
         if (r->signals[i] != NULL)

@@ -10,6 +10,7 @@
 #include "base/host/log.h"
 #include "chain/genesis/genesis.h"
 #include "common/config/options.h"
+#include "home/options.h"
 #include "l1/calls/l1.h"
 #include "node/run/page_files.h"
 #include "node/signer/home.h"
@@ -26,6 +27,7 @@ struct node_run_options {
     uint8_t transport[32];           /* secret */
     const char *guard_path, *database_path, *name;
     const struct node_shell_l1 *l1; /* NULL: nobody reads L1 */
+    const struct node_cli *cli;     /* of the home, for its files' names */
     const char *archive; /* folder for L1 and provers, or NULL; archive_runs: provers, too */
     bool archive_runs;
     const char *guest;           /* as in node_shell_options */

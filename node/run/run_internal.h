@@ -36,6 +36,7 @@ struct run {
     struct node_backlog backlog;
     struct node_ops_settling settling;
     struct node_l1_page l1_page;
+    struct run_earnings *earnings;   /* NULL until a page asks for them */
     uint64_t settled_ms;             /* wall time of the last status of `tandem settle`; 0: none */
     uint64_t held_ns, held_said_ns;  /* since when settlement is held up; last logged; 0: not */
     char stalled[NODE_REASON_BYTES]; /* why; empty: blocks come */

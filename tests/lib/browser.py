@@ -3,6 +3,7 @@ import base64
 import contextlib
 import json
 import os
+import pathlib
 import select
 import subprocess
 import tempfile
@@ -65,6 +66,11 @@ class Browser(contextlib.ExitStack):
     def texts(self, selector):
         return self.value(f"[...document.querySelectorAll({json.dumps(selector)})].map(e => e.textContent)")
 
+    def facts(self, selector):
+        """Of the description lists below that element."""
+        return dict(self.value(f"[...document.querySelectorAll({json.dumps(selector + ' dt')})]"
+                               ".map(e => [e.textContent, e.nextSibling.textContent])"))
+
     def shows(self, text):
         """Wait until that is visible; returns all visible text."""
         def seen():
@@ -99,6 +105,16 @@ class Browser(contextlib.ExitStack):
     def set_scheme(self, scheme):
         """As a user's system does: "light" or "dark"."""
         self.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": scheme}])
+
+    def look(self, name):
+        """The page and each of its cards fit every screen. With SCREENSHOTS=DIR in the environment, they are saved."""
+        for screen in reversed(SCREENS):
+            self.resize(screen)
+            if "SCREENSHOTS" in os.environ:
+                self.screenshot(pathlib.Path(os.environ["SCREENSHOTS"]) / f"{name}-{screen}.png")
+            clipped = self.value("[...document.querySelectorAll('html, .card')]"
+                                 ".filter(e => e.scrollWidth > e.clientWidth).map(e => e.innerText.slice(0, 80))")
+            assert not clipped, f"{name} is wider than a {screen}: {clipped}"
 
     def screenshot(self, path):
         path.write_bytes(base64.b64decode(self.call("Page.captureScreenshot", captureBeyondViewport=True)["data"]))

@@ -4,13 +4,12 @@ attacker would bring is put in by a proxy that serves the pages below a prefix; 
 Usage: test_dashboard.py TANDEM. With SCREENSHOTS=DIR in the environment, every page is saved there."""
 import json
 import os
-import pathlib
 import re
 import shutil
 import sys
 import unittest
 
-from tests.lib.browser import SCREENS, Browser
+from tests.lib.browser import Browser
 from tests.lib.counted import run_counted
 from tests.lib.network import Network
 from tests.lib.paths import ROOT
@@ -81,7 +80,7 @@ class Proxy(Server):
     def change(self, call, answer):
         if call["method"] == "tandem_getBatch":
             which = call["params"][0]
-            number = (29 if which == "latest" else int(which, 16) if isinstance(which, str)
+            number = (29 if which == "latest" else int(which[:4], 16) if isinstance(which, str)  # a hash begins so too
                       else (int(which["blockNumber"], 16) - 1) // 2)
             answer.pop("error")
             answer["result"] = batch(number)
@@ -129,16 +128,11 @@ class Dashboard(unittest.TestCase):
         self.assertEqual(self.browser.errors, [])
 
     def facts(self):
-        return dict(zip(self.browser.texts("#page dt"), self.browser.texts("#page dd")))
+        return self.browser.facts("#page")
 
     def look(self, name):
         """The page fits every screen, and no text has become an element."""
-        for screen in reversed(SCREENS):
-            self.browser.resize(screen)
-            self.assertTrue(self.browser.value("(e => e.scrollWidth <= e.clientWidth)(document.documentElement)"),
-                            f"{name} is wider than a {screen}")
-            if "SCREENSHOTS" in os.environ:
-                self.browser.screenshot(pathlib.Path(os.environ["SCREENSHOTS"]) / f"{name}-{screen}.png")
+        self.browser.look(name)
         self.assertEqual(self.browser.value("[document.images.length, 'broken' in window]"), [0, False])
 
     def settle(self, steps, **more):
@@ -266,7 +260,7 @@ class Dashboard(unittest.TestCase):
     def test_texts_of_the_chain_and_of_the_node_stay_text(self):
         self.settle(2, waits=MARKUP, transactions=[{"name": MARKUP, "state": MARKUP, "hash": MARKUP}],
                     proving={"stage": MARKUP, "seconds_left": -1, "stages": [{"stage": MARKUP, "jobs": 2, "done": 1}]})
-        self.proxy.status.update(name=MARKUP, cause=MARKUP)
+        self.proxy.status.update(name=MARKUP, cause=MARKUP, stopped="chain")
         log = {"address": self.tx["to"], "topics": ["0x" + "dd" * 32, MARKUP], "data": MARKUP}
         self.proxy.results = {"eth_getTransactionByHash": {"input": "0x" + "ab" * 2000 + MARKUP},
                               "eth_getTransactionReceipt": {"status": "0x0", "tandem": {"outcome": MARKUP},

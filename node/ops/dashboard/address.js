@@ -7,7 +7,7 @@ import { call, callAll, callOptional, downFrom } from "./node.js";
 import { PAGE_ROWS, transactionTable } from "./blocks.js";
 import { holdingsView, originalView } from "./holdings.js";
 import { isOffChain, originalOf } from "./tokens.js";
-import { slotsText } from "./validators.js";
+import { onlineText, slotsText } from "./validators.js";
 
 // One step of the search reads at most so many blocks, and stops after the block in which it passes so many
 // transactions.
@@ -59,9 +59,9 @@ function kindOf(status, program) {
   return lengthOf(program) ? `contract of ${plural(lengthOf(program), "byte")}` : "account without code";
 }
 
-const validatorCard = v => card("Validator", facts(
+const validatorCard = (status, v) => card("Validator", facts(
   v.name && ["Name", nameOf(v)],
-  ["State", make("span", v.online ? "good" : "bad", v.online ? "online" : "offline")],
+  ["State", onlineText(status, v)],
   ["Stake", count(v.stake)],
   ["As leader", [slotsText(v), " · ", link(["validator", v.address], "by day")]],
   v.evidence > 0 && ["Evidence", make("span", "bad", plural(v.evidence, "equivocation"))]));
@@ -87,7 +87,7 @@ export async function addressPage(status, typed, from) {
       ["Balance", amount(balance)],
       ["Nonce", [count(nonce), waiting > 0n && [" ", dim(`and ${count(waiting)} pending`)]]],
       lengthOf(program) > 0 && ["Code", data(program)])),
-    validator && validatorCard(validator),
+    validator && validatorCard(status, validator),
     await holdingsView(status, address),
     await historyCard(status, address, from, [balance, nonce])];
 }

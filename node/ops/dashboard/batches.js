@@ -2,7 +2,7 @@
 import { count, hex, plural, time } from "./format.js";
 import { batchLink, blockLink, button, card, code, dim, facts, link, notice, pager, shortCode, table, title, wide }
   from "./dom.js";
-import { call, callOptional, downFrom } from "./node.js";
+import { call, callEach, downFrom } from "./node.js";
 import { PAGE_ROWS } from "./blocks.js";
 import { progressCard, stageOf } from "./progress.js";
 
@@ -13,8 +13,8 @@ export async function batchesPage(status, from) {
   const latest = await call("tandem_getBatch", "latest");
   if (!latest) return notice("Batches", "No batch has ended yet.");
   const newest = Number(latest.number), numbers = downFrom(Math.min(Number(from ?? newest), newest), PAGE_ROWS);
-  // One by one: a node that began with a snapshot refuses the older ones.
-  const batches = (await Promise.all(numbers.map(n => callOptional("tandem_getBatch", hex(n))))).filter(Boolean);
+  // A node that began with a snapshot refuses the older ones.
+  const batches = (await callEach(numbers.map(n => ["tandem_getBatch", hex(n)]))).filter(Boolean);
   if (!batches.length) return notice("Batches", "This node does not have these batches.");
   const newer = numbers[0] + PAGE_ROWS;
   return [title("Batches"), card("",

@@ -4,19 +4,16 @@ import {
   batchLink, blockLink, button, card, code, dim, facts, link, notice, pager, shortAddress, shortCode, table, title,
   wide,
 } from "./dom.js";
-import { call, callAll, callOptional, downFrom } from "./node.js";
+import { call, callAll, callEach, callOptional, downFrom } from "./node.js";
 import { progressCard, stageOf } from "./progress.js";
 
 export const PAGE_ROWS = 25;
 
-// A header names its proposer by index in its epoch's set, and the node shows only the current set.
-function proposerOf(status, block) {
-  const height = Number(block.number), { epoch, proposer } = block.tandem;
-  if (height === 0) return dim("genesis");
-  const address = status.blocks.find(recent => recent.height === height)?.leader ??
-    (Number(epoch) === status.epoch ? status.validators[Number(proposer)]?.address : null);
-  return address ? shortAddress(status, address) : dim(`no. ${count(proposer)} of epoch ${count(epoch)}`);
-}
+// A header names its proposer by index in its epoch's set, which the node looks up.
+const leadersOf = blocks => callEach(blocks.map(block => ["tandem_getLeader", block.number]));
+
+const leaderView = (status, block, leader) =>
+  leader ? shortAddress(status, leader) : dim(Number(block.number) === 0 ? "genesis" : "not known here");
 
 // The batch of a block: null while it is open, undefined if the node does not know.
 export const batchOfBlock = height =>
@@ -34,21 +31,21 @@ export async function blocksPage(status, from = status.latest) {
   const heights = downFrom(Math.min(Number(from), status.latest), PAGE_ROWS);
   const blocks = (await callAll(heights.map(height => ["eth_getBlockByNumber", hex(height), false]))).filter(Boolean);
   if (!blocks.length) return notice("Blocks", "This node does not have these blocks.");
-  const newer = heights[0] + PAGE_ROWS;
+  const newer = heights[0] + PAGE_ROWS, leaders = await leadersOf(blocks);
   return [title("Blocks"), card("",
-    table(["Height", "Txs", "Gas", "Leader", "Stage", "Time", "Hash"], blocks.map(b => [
-      blockLink(b.number), count(b.transactions.length), wide(count(b.gasUsed)), proposerOf(status, b),
+    table(["Height", "Txs", "Gas", "Leader", "Stage", "Time", "Hash"], blocks.map((b, i) => [
+      blockLink(b.number), count(b.transactions.length), wide(count(b.gasUsed)), leaderView(status, b, leaders[i]),
       stageOf(status, Number(b.number)), wide(time(b.tandem.timestampMs)), wide(shortCode(b.hash))])),
     pager(heights[0] < status.latest && button(newer < status.latest ? ["blocks", newer] : ["blocks"], "‹ Newer"),
       heights.at(-1) > 0 && button(["blocks", heights.at(-1) - 1], "Older ›")))];
 }
 
-function blockFacts(status, block, batch) {
+function blockFacts(status, block, batch, leader) {
   const height = Number(block.number), extra = block.tandem;
   return facts(
     ["Hash", code(block.hash)],
     ["Time", time(extra.timestampMs)],
-    ["Leader", proposerOf(status, block)],
+    ["Leader", leaderView(status, block, leader)],
     ["Round", `${count(extra.round)} of epoch ${count(extra.epoch)}`],
     batchFact(batch),
     ["Gas used", `${count(block.gasUsed)} of ${count(block.gasLimit)}`],
@@ -67,13 +64,13 @@ export async function blockPage(status, id, skip = 0) {
   if (!block) return notice("No such block", `This node has no block ${id}. Its newest is ${status.latest}.`);
   const height = Number(block.number), all = block.transactions.length;
   const first = Number(skip) < all ? Number(skip) : 0, end = Math.min(first + PAGE_ROWS, all);
-  const [batch, transactions] = await Promise.all([
-    batchOfBlock(height), callAll(block.transactions.slice(first, end).map(tx => ["eth_getTransactionByHash", tx]))]);
+  const [batch, [leader], transactions] = await Promise.all([batchOfBlock(height), leadersOf([block]),
+    callAll(block.transactions.slice(first, end).map(tx => ["eth_getTransactionByHash", tx]))]);
   return [
     title(`Block ${height}`, height > 0 && button(["block", height - 1], "‹ Previous"),
       height < status.latest && button(["block", height + 1], "Next ›")),
     progressCard(status, height, batch),
-    card("", blockFacts(status, block, batch)),
+    card("", blockFacts(status, block, batch, leader)),
     card(all > PAGE_ROWS ? `Transactions ${first + 1}–${end} of ${all}` : `Transactions: ${all}`,
       all > 0 ? transactionTable(status, transactions) : dim("The block is empty."),
       pager(first > 0 && button(["block", height, Math.max(0, first - PAGE_ROWS)], "‹ Earlier"),

@@ -128,6 +128,7 @@ export function showBridge(status) {
   at("bridge").hidden = !status.rollup;
   if (!status.rollup) return;
   showRollup(status.rollup);
+  at("unreadrollup").hidden = !status.l1_reader?.problem;
   if (Date.now() < withdrawalsDue || at("overview").hidden || document.hidden) return;
   withdrawalsDue = Infinity;
   // A node that cannot be reached is reported by the poll of its status.

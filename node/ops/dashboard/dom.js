@@ -67,11 +67,27 @@ export const wide = content => make("td", "wide", content);
 export const row = cells =>
   make("tr", "", cells.map(cell => cell instanceof HTMLTableCellElement ? cell : make("td", "", cell)));
 
+export const fill = (id, list, cells) => update(at(id), list.map(item => row(cells(item))));
+
 // `lines` is not empty; its first line says which columns are wide.
 export function table(headings, lines) {
   const rows = lines.map(row);
   const head = headings.map((heading, i) => make("th", rows[0].cells[i].className, heading));
   return make("table", "", make("thead", "", make("tr", "", head)), make("tbody", "", rows));
+}
+
+// A bar for each day, of [value, class] parts from the bottom up.
+export function chart(heading, days, partsOf, textOf) {
+  const highest = Math.max(1, ...days.map(day => partsOf(day).reduce((sum, [value]) => sum + Number(value), 0)));
+  return card(heading, make("div", "chart", days.map(day => {
+    const bar = make("div", "bar", partsOf(day).reverse().map(([value, className]) => {
+      const part = make("i", className);
+      part.style.height = 100 * Number(value) / highest + "%";
+      return part;
+    }));
+    bar.title = textOf(day);
+    return make("div", "", bar, dim(day.date.slice(5)));
+  })));
 }
 
 export const data = digits => make("code", "data", digits);

@@ -7,6 +7,7 @@ export const short = digits => /^0x..0{8}/.test(digits) ? `${digits.slice(0, 6)}
   : digits.slice(0, 10) + "…";
 export const lengthOf = data => (data.length - 2) / 2;
 export const time = ms => new Date(Number(ms)).toISOString().replace("T", " ").slice(0, 19) + " UTC";
+export const dateOf = day => time(86400000 * day).slice(0, 10);
 
 export function age(ms) {
   if (ms < 10000) return (ms / 1000).toFixed(1) + " s";

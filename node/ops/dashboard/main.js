@@ -1,5 +1,5 @@
 // The header, the choice of page by the address's fragment, and the refresh of both.
-import { age } from "./format.js";
+import { age, time } from "./format.js";
 import { at, code, link, notice, update } from "./dom.js";
 import { Refusal, fetchStatus, fetchSupplied } from "./node.js";
 import { showOverview } from "./overview.js";
@@ -9,9 +9,11 @@ import { addressPage } from "./address.js";
 import { batchPage, batchesPage } from "./batches.js";
 import { validatorPage, validatorsPage } from "./validators.js";
 import { find } from "./search.js";
+import { aged } from "./stale.js";
 
 const STATUS_MS = 1000;
 const PAGE_MS = 2000;
+const STOPPED = { node: "This node has stopped", chain: "Blocks have stopped", unknown: "No blocks reach this node" };
 
 // A page is an async function of the node's status and the pattern's groups; it returns elements.
 const PAGES = [
@@ -26,7 +28,8 @@ const PAGES = [
   [/^search\/(.*)$/s, searchPage],
 ];
 
-let nodeStatus = null; // the newest answer of /status
+let answered = null; // the newest answer of /status, and when it came
+let nodeStatus = null; // the same, aged while the node does not answer
 let visit = 0; // counts changes of page, so that a late answer is not drawn over a newer page
 
 function currentRoute() {
@@ -67,11 +70,12 @@ function showTitle() {
 
 async function refreshPage(began) {
   if (began !== visit) return;
-  const content = await contentOf(currentRoute());
+  const route = currentRoute(), content = await contentOf(route);
   if (began !== visit) return;
   update(at("page"), content);
   at("page").removeAttribute("aria-busy");
   showTitle();
+  if (route.startsWith("search/")) return;
   const again = () => began === visit && document.hidden ? setTimeout(again, PAGE_MS) : refreshPage(began);
   setTimeout(again, PAGE_MS);
 }
@@ -96,39 +100,62 @@ function showAlert(text, severe) {
   if (at("cause").textContent !== text) at("cause").textContent = text;
 }
 
-function showHeader(s) {
+function stopText({ stopped, cause, duty, head_age_ms: ms }) {
+  const chain = stopped !== "node" ? ""
+    : duty?.chain_needs_node ? ". The chain stops without it." : ". The chain may go on without it.";
+  return `${STOPPED[stopped]} (last block ${age(ms)} ago): ${cause}${chain}`;
+}
+
+function showIdentity(s) {
   const sync = !s.syncing ? "" : s.highest_known > s.latest ? ", catching up" : ", head unconfirmed";
   at("name").textContent = s.name || "Tandem";
   at("about").textContent = `${s.role} (${s.mode}${sync}) · chain ${s.chain_id} · ` +
-    `${s.version} ${s.commit} · up ${age(s.uptime_ms)}`;
+    `${s.version} ${s.commit}` + (s.lost_ms ? "" : ` · up ${age(s.uptime_ms)}`);
+  at("mock").hidden = !s.l1?.mock_proofs;
+}
+
+function showHealth(s) {
   at("health").textContent = s.health.replace("_", " ");
   at("health").className = s.health === "ready" ? "good" : s.health === "affected" ? "warn" : "bad";
-  at("mock").hidden = !s.l1?.mock_proofs;
-  showAlert(s.cause ? `Blocks have stopped (${age(s.head_age_ms)}): ${s.cause}`
+  showAlert(s.cause ? stopText(s)
     : s.affected.map(part => `${part.component}: ${part.reason}`).join(" · "), s.cause);
 }
 
+function showLoss(error) {
+  at("health").textContent = "unreachable";
+  at("health").className = "bad";
+  showAlert(`This page cannot reach the node (${error.message}). Is the process running?` +
+    (answered ? ` All figures below are stale: they are from ${time(answered.ms)}.` : ""), true);
+}
+
 async function poll() {
+  const first = nodeStatus === null;
+  let failure;
   try {
-    const first = nodeStatus === null;
     nodeStatus = await fetchStatus();
-    showHeader(nodeStatus);
+    answered = { status: nodeStatus, ms: Date.now() };
+  } catch (error) {
+    failure = error;
+    nodeStatus = answered && aged(answered.status, Date.now() - answered.ms);
+  }
+  setTimeout(poll, STATUS_MS);
+  document.body.classList.toggle("lost", Boolean(failure));
+  if (nodeStatus) {
+    showIdentity(nodeStatus);
     showOverview(nodeStatus);
     showTitle();
     if (first) navigate();
-  } catch (error) {
-    at("health").textContent = "unreachable";
-    at("health").className = "bad";
-    showAlert(`This page cannot reach the node (${error.message}); what is shown below is from before. ` +
-      "Is the process running?", true);
   }
-  setTimeout(poll, STATUS_MS);
+  if (failure) showLoss(failure);
+  else showHealth(nodeStatus);
 }
 
 at("search").addEventListener("submit", event => {
   event.preventDefault();
   const text = at("query").value.trim();
-  if (text) location.assign(link(["search", text]).href);
+  const { href } = link(["search", text]);
+  if (href === location.href) navigate(); // the same search again changes no address
+  else if (text) location.assign(href);
 });
 addEventListener("hashchange", navigate);
 navigate();

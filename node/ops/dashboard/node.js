@@ -19,6 +19,8 @@ async function request(path, options) {
 }
 
 export const fetchStatus = () => request("status", { signal: AbortSignal.timeout(5000) });
+// Empty while the node reads them from L1.
+export const fetchEarnings = address => request(`earnings/${address}`);
 
 // The operator's tokens and ABIs. Pages do without them until they have arrived.
 export const supplied = { tokens: [], signatures: [], isLoaded: false };
@@ -28,7 +30,8 @@ export async function fetchSupplied() {
   await request("dashboard.json").then(all => Object.assign(supplied, all, { isLoaded: true }), () => undefined);
 }
 
-async function answersOf(calls) {
+// Each answer has `result` or `error`.
+export async function answersOf(calls) {
   if (!calls.length) return [];
   const body = JSON.stringify(calls.map(([method, ...params], id) => ({ jsonrpc: "2.0", id, method, params })));
   const answers = await request("rpc", { method: "POST", headers: { "Content-Type": "application/json" }, body });

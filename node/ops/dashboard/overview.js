@@ -1,55 +1,31 @@
 // The first page: the node as /status describes it.
-import { age, amount, bytes, count } from "./format.js";
-import { at, blockLink, code, link, make, row, shortAddress, shortCode, update, wide } from "./dom.js";
+import { age, bytes, count } from "./format.js";
+import { at, blockLink, fill, link, make, shortAddress, shortCode, update, wide } from "./dom.js";
 import { showBridge } from "./bridge.js";
-import { dutyText, slotsText, validatorLink } from "./validators.js";
+import { showSettlement } from "./settlement.js";
+import { isSettleSilent } from "./stale.js";
+import { dutyText, onlineText, slotsText, validatorLink } from "./validators.js";
 
 const TIMELINE_SECONDS = 90;
 const BLOCKS_SHOWN = 12;
 
 const rtt = us => us ? (us / 1000).toFixed(us < 10000 ? 2 : 0) + " ms" : "–";
-const fill = (id, list, cells) => update(at(id), list.map(item => row(cells(item))));
-
-export function provingText(p) {
-  const segments = p.segments?.total ? `, ${p.segments.done} of ${p.segments.total} segments` : "";
-  return p.stage + segments + (p.seconds_left >= 0 ? `, ${p.percent} %, ${age(1000 * p.seconds_left)} left` : "");
-}
 
 function showStrip(s) {
   const parts = (label, big, small) => [make("span", "dim", label), make("b", "", big), make("span", "dim", small)];
-  const reached = (label, height, meaning) => height
-    ? link(["block", height], parts(label, height, meaning), "stage")
-    : make("div", "stage off", parts(label, "–", s.l1 ? "nothing yet" : "no L1 here"));
+  const reached = (label, height, meaning, isStale) => height
+    ? link(["block", height], parts(label, height, isStale ? "stale: it may be higher" : meaning),
+      isStale ? "stage stale" : "stage")
+    : make("div", "stage off", parts(label, "–", !s.l1_origin ? "no L1 here"
+      : isStale || !s.l1 ? "not known" : "nothing yet"));
+  const isUnread = Boolean(s.l1_reader?.problem);
   update(at("strip"), [
     make("div", "stage",
       parts("mempool", s.mempool.executable, `${s.mempool.queued} queued, ${bytes(s.mempool.bytes)}`)),
     link(["block", s.latest], parts("final", s.latest, `ordered to ${s.final}, ${age(s.head_age_ms)} ago`), "stage"),
-    reached("committed", s.l1?.committed, "L1 has the batch"),
-    reached("proven", s.safe, "L1 verified the proof"),
-    reached("settled", s.l1?.final_block, "withdrawals can be claimed")]);
-}
-
-function jobsBar(jobs) {
-  const bar = make("progress");
-  bar.max = jobs.jobs;
-  if (jobs.done || !jobs.running) bar.value = jobs.done;
-  return bar;
-}
-
-function showSettlement({ l1 }) {
-  at("settlement").hidden = !l1;
-  if (!l1) return;
-  at("proving").textContent = l1.proving ? provingText(l1.proving) : "Nothing is being proven by this node.";
-  fill("jobs", l1.proving?.stages ?? [], j => [
-    j.stage, jobsBar(j), `${j.done} of ${j.jobs}` + (j.running ? `, ${j.running} running` : ""),
-    make("td", "warn", j.failures ? `${j.failures} failed` : "")]);
-  const trouble = l1.waits || l1.rejection;
-  update(at("state"), [
-    make("div", "", "Contract ", code(l1.contract)),
-    make("div", "", "Settled state, after block ", blockLink(l1.final_block), ": ", code(l1.final_state)),
-    l1.balance_gwei !== null && make("div", "", `Account balance: ${amount(BigInt(l1.balance_gwei) * 10n ** 9n)}`),
-    trouble && make("div", "warn", trouble)].filter(Boolean));
-  fill("sent", l1.transactions, t => [t.name, t.state, t.hash ? shortCode(t.hash) : "–"]);
+    reached("committed", s.l1?.committed, "L1 has the batch", isUnread),
+    reached("proven", s.safe, "L1 verified the proof", isUnread),
+    reached("settled", s.l1?.final_block, "withdrawals can be claimed", isUnread || isSettleSilent(s))]);
 }
 
 function showBacklog(b) {
@@ -96,9 +72,9 @@ function showValidators(s) {
   update(at("grid"), s.validators.map(v =>
     make("div", "validator" + (v.online ? " online" : "") + (v.leader ? " leader" : ""),
       make("strong", "", validatorLink(v), v.self && " (this node)"),
-      make("div", v.online ? "good" : "bad", v.online ? "online" : "offline", v.leader && ", leads this round"),
+      make("div", "", onlineText(s, v), v.leader && ", leads this round"),
       make("div", "", slotsText(v)),
-      make("div", "dim", `voted in round ${v.last_vote_round}, stake ${v.stake}`),
+      make("div", "dim", v.last_vote_round > 0 && `voted in round ${v.last_vote_round}, `, `stake ${v.stake}`),
       make("div", "dim", "RTT " + (v.self || !v.online ? "–" : rtt(v.rtt_us))))));
 }
 
@@ -128,7 +104,7 @@ export function showOverview(s) {
   showBridge(s);
   showReader(s.l1_origin, s.l1_reader);
   showValidators(s);
-  showTimeline(s);
+  if (!s.lost_ms) showTimeline(s);
   fill("blocks", s.blocks.slice(0, BLOCKS_SHOWN), b => [
     blockLink(b.height), b.txs, count(b.gas_used), wide(b.round), b.leader ? shortAddress(s, b.leader) : "–",
     age(b.age_ms), wide(shortCode(b.hash))]);

@@ -1,7 +1,8 @@
 // How far a block, and so its transactions, has come on its way to L1. The steps are those of the overview.
-import { plural } from "./format.js";
+import { age, plural } from "./format.js";
 import { card, make } from "./dom.js";
-import { provingText } from "./overview.js";
+import { provingText } from "./settlement.js";
+import { silenceText } from "./stale.js";
 
 // `top` is the newest block that has taken the step.
 const STEPS = [
@@ -21,12 +22,15 @@ function outlook(status, height, taken, batch) {
   if (height === null) return "It waits in this node's mempool for a block.";
   if (!status.l1) return "Final by quorum. This node has no news of L1: there is none, or “tandem settle” is off.";
   if (taken === STEPS.length) return null;
-  const next = STEPS[taken], { proving, waits } = status.l1;
+  const next = STEPS[taken], { proving, unproven, waits } = status.l1, silence = silenceText(status);
   return [
     `“${next.label}” has reached block ${next.top(status)}, ${plural(height - next.top(status), "block")} behind.`,
     batch === null && " Its batch is still open.",
-    next.label === "proven" && proving && ` This node is proving: ${provingText(proving)}.`,
-    waits && [" ", make("span", "warn", `Settlement waits: ${waits}`)]];
+    silence ? [" ", silence] : [
+      next.label === "proven" && proving && ` This node is proving: ${provingText(proving)}.`,
+      unproven?.late && next.label !== "settled" &&
+        [" ", make("span", "warn", `Proofs are late: batch ${unproven.batch} has waited for ${age(unproven.age_ms)}.`)],
+      waits && [" ", make("span", "warn", `Settlement waits: ${waits}`)]]];
 }
 
 // `batch`: the block's; null while that is open, undefined if it is not known.

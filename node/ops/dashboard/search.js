@@ -1,21 +1,18 @@
 // What a typed text names.
-import { hex } from "./format.js";
-import { call, callAll, callOptional, downFrom } from "./node.js";
+import { Refusal, answersOf, call } from "./node.js";
 
-// Batches have no index by hash, so the newest ones are compared.
-const BATCHES_SEARCHED = 100;
 const NUMBER = String.raw`#?\s*(\d[\d,]{0,18}|0x[0-9a-f]{1,12})`;
 
 const numberOf = digits => BigInt(digits.replaceAll(",", ""));
 
+// In one request. A node without an L1 refuses to look for a batch.
 async function routeOfHash(hash) {
-  const [tx, block] = await callAll([["eth_getTransactionByHash", hash], ["eth_getBlockByHash", hash, false]]);
-  if (tx) return ["tx", hash];
-  if (block) return ["block", BigInt(block.number)];
-  const latest = await callOptional("tandem_getBatch", "latest");
-  for (const number of latest ? downFrom(Number(latest.number), BATCHES_SEARCHED) : []) {
-    if ((await callOptional("tandem_getBatch", hex(number)))?.hash === hash) return ["batch", number];
-  }
+  const [tx, block, batch] = await answersOf([
+    ["eth_getTransactionByHash", hash], ["eth_getBlockByHash", hash, false], ["tandem_getBatch", hash]]);
+  if (tx.result) return ["tx", hash];
+  if (block.result) return ["block", BigInt(block.result.number)];
+  if (batch.result) return ["batch", BigInt(batch.result.number)];
+  if (tx.error ?? block.error) throw new Refusal(tx.error ?? block.error);
   return null;
 }
 
