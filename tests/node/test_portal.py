@@ -194,7 +194,7 @@ class Page(unittest.TestCase):
         sent = net.l2.receipt(page.sent[-1])
         net.await_l1("it can be claimed", lambda: page.read(".item:first-child .primary"))
         page.click(".item .primary", "Claim")
-        page.awaits(".item", "Paid out")
+        page.awaits(".item", "Paid out", "You have claimed 4 ETH.")
         steps = self.dated("4 ETH", "Claimed")
         self.assertEqual(steps.pop("Final"), [f"{net.ops}/#/tx/{sent['transactionHash']}", "",
                                               int(net.l2.block(int(sent["blockNumber"], 16))["timestamp"], 16)])

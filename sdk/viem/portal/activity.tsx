@@ -1,4 +1,11 @@
-import { NotInBlockError, type TokenMetadata, followTransaction, formatDuration, getTokenMetadata } from "@tandem/viem";
+import {
+  NotInBlockError,
+  type Timeline,
+  type TokenMetadata,
+  followTransaction,
+  formatDuration,
+  getTokenMetadata,
+} from "@tandem/viem";
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { getAddress, isAddressEqual, isHash, zeroAddress } from "viem";
@@ -11,7 +18,7 @@ import type { Session } from "./settings.js";
 import { Steps, When } from "./steps.js";
 import { explain, formatAmount, readAddress, short } from "./text.js";
 
-type Props = { session: Session; history: History };
+type Props = { session: Session; history: History; standstill?: string };
 /** Each unfinished row polls both chains. */
 const PAGE_ROWS = 10;
 /** Estimates age, and an endpoint may have lacked a log. */
@@ -61,7 +68,10 @@ function feeText({ order, stage, isAtLeast }: View, token: TokenMetadata): strin
   return order && formatAmount(order.fee, token) + condition;
 }
 
-function Row({ session, history, item }: Props & { item: Item }): JSX.Element {
+const pastOf = (timeline: Timeline = {}): Timeline =>
+  Object.fromEntries(Object.entries(timeline).filter(([, moment]) => moment && "time" in moment));
+
+function Row({ session, history, standstill, item }: Props & { item: Item }): JSX.Element {
   const { client, others, site } = session,
     l1 = site.chain.sourceId,
     task = useTask(),
@@ -93,14 +103,16 @@ function Row({ session, history, item }: Props & { item: Item }): JSX.Element {
   // The dates stay while those of a new stage are looked up.
   const known = useRef(loaded),
     timeline = (known.current = loaded ?? known.current);
-  const steps = view && <Steps site={site} view={view} timeline={timeline} />;
+  // A committed batch settles without the chain.
+  const heldUp = view && ["confirming", "queued", "included"].includes(view.stage) ? standstill : undefined;
+  const steps = view && <Steps site={site} view={view} timeline={heldUp || error ? pastOf(timeline) : timeline} />;
   async function act(): Promise<string> {
     userOf(session);
-    await action?.run({
-      onStep: task.onStep,
-      redirectTo: redirect.trim() ? readAddress(redirect, "recipient") : undefined,
-    });
-    return "";
+    if (!action) return "";
+    const redirectTo = redirect.trim() ? readAddress(redirect, "recipient") : undefined,
+      what = view && token ? amountText(view, token) : "it";
+    await action.run({ onStep: task.onStep, redirectTo });
+    return `You have ${action.done} ${what}${redirectTo ? ` to ${short(redirectTo)}` : ""}.`;
   }
   return (
     <li class={`item ${view?.failed ? "failed" : finished ? "finished" : ""}`}>
@@ -115,13 +127,13 @@ function Row({ session, history, item }: Props & { item: Item }): JSX.Element {
           {view?.text ?? fate ?? error ?? "Looking it up…"}
         </span>
         {finished && <When moment={timeline?.[view.steps.at(-1)![0]]} />}
-        {view && view.secondsLeft > 0 && !view.blocked && (
+        {view && view.secondsLeft > 0 && !view.blocked && !heldUp && !error && (
           <small>
             {view.isLowerBound ? "at least" : "about"} {formatDuration(view.secondsLeft)} left
           </small>
         )}
       </div>
-      <Notice text={view && (error ?? view.blocked)} />
+      <Notice text={view && (error ?? view.blocked ?? heldUp)} />
       {action && (
         <Button class="primary" task={task} work={act}>
           {action.label}
@@ -190,7 +202,7 @@ async function findByHash({ session, history }: Props, hash: string): Promise<st
   return "Found it.";
 }
 
-async function findByRecipient({ session, history }: Props): Promise<string> {
+async function findByAddress({ session, history }: Props): Promise<string> {
   const to = userOf(session).address;
   let count = 0;
   for (const source of [session.client, ...session.others]) {
@@ -201,7 +213,11 @@ async function findByRecipient({ session, history }: Props): Promise<string> {
       }
     }
   }
-  return `Found ${count || "none"} for your address.`;
+  const { client, site } = session,
+    { ids, fromBlock } = await client.listDeposits({ address: to });
+  for (const id of ids) history.add(await dated(session, { type: "deposit", chain: site.chain.id, id }));
+  const limit = fromBlock > 0n ? ` Deposits before block ${fromBlock} of L1 are found only by their hash.` : "";
+  return `Found ${count + ids.length || "none"} for your address.${limit}`;
 }
 
 export function Activity(props: Props): JSX.Element {
@@ -215,7 +231,7 @@ export function Activity(props: Props): JSX.Element {
   async function find(): Promise<string> {
     for (const item of items.filter(({ timeMs }) => timeMs === undefined).reverse())
       history.add(await dated(session, item));
-    return sought ? findByHash(props, sought) : findByRecipient(props);
+    return sought ? findByHash(props, sought) : findByAddress(props);
   }
   return (
     <section class="card" id="activity">

@@ -1,34 +1,24 @@
 // The form of a deposit, a withdrawal or a transfer.
-import { type ChainClient, type ChainMode, type WithdrawalCost, formatDuration, getAssetBalance } from "@tandem/viem";
+import { type ChainClient, type WithdrawalCost, formatDuration, getAssetBalance } from "@tandem/viem";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { formatUnits } from "viem";
 import type { History, Item } from "./history.js";
-import { type Loaded, useLoaded, useTask } from "./hooks.js";
+import { useLoaded, useTask } from "./hooks.js";
 import { Origin } from "./mirror.js";
+import { MODE_MS, type Mode, arrivalText, checkStandstill, isHeldUp, modeText, useMode } from "./mode.js";
 import { Button, Consent, Facts, Field, Notice, Outcome, useAssetFields, userOf, watchToken } from "./parts.js";
-import type { Client, Session } from "./settings.js";
+import type { Session } from "./settings.js";
 import { useSpeed } from "./speed.js";
 import { formatAmount, formatEstimate, readAddress, readAmount } from "./text.js";
 
 export const VERBS = { deposit: "Deposit", withdrawal: "Withdraw", transfer: "Transfer" };
-const MODE_MS = 30_000;
 
-export function useMode(client?: Client): Loaded<ChainMode | undefined> {
-  return useLoaded(
-    async () => client?.getChainMode(),
-    [client?.chain.id],
-    () => true,
-    MODE_MS,
-  );
-}
-
-export const modeText = ({ data, ordering }: ChainMode): string =>
-  `${data} with ${ordering === "sequencer" ? "one sequencer" : "validators"}`;
-
-function timeText(type: Item["type"], { depositSeconds, finalitySeconds }: ChainMode): string {
-  if (type === "deposit") return `about ${formatDuration(depositSeconds)}`;
-  return `${formatDuration(finalitySeconds)} after the proof, then ${type === "transfer" ? "a relay" : "your claim"}`;
+function timeText(type: Item["type"], mode: Mode, entered?: Mode): string | undefined {
+  if (type === "deposit" || isHeldUp(mode)) return arrivalText(mode);
+  if (entered && isHeldUp(entered)) return arrivalText(entered);
+  const then = type === "transfer" ? "a relay" : "your claim";
+  return mode.value && `${formatDuration(mode.value.finalitySeconds)} after the proof, then ${then}`;
 }
 
 function costRows({ client }: Session, cost: WithdrawalCost, isFast: boolean): Record<string, string> {
@@ -49,7 +39,7 @@ type Props = {
   preset?: string;
   session: Session;
   history: History;
-  mode: Loaded<ChainMode | undefined>;
+  mode: Mode;
 };
 
 export function BridgeForm({ type, preset, session, history, mode }: Props): JSX.Element {
@@ -59,16 +49,17 @@ export function BridgeForm({ type, preset, session, history, mode }: Props): JSX
     token = asset.token.value;
   const [recipient, setRecipient] = useState(""),
     [chosen, choose] = useState(0),
-    [acceptedTerms, accept] = useState("");
+    [consent, setConsent] = useState<{ terms: string; waits: boolean }>();
   const destination = type === "transfer" ? others.find(({ chain }) => !chosen || chain.id === chosen) : undefined;
   const from: ChainClient = type === "deposit" ? client.l1 : client;
   const target: ChainClient | undefined = type === "deposit" ? client : type === "withdrawal" ? client.l1 : destination;
   const speed = useSpeed(session, { token, destination, amountText: asset.amount });
   const theirs = useMode(destination),
     entered = type === "transfer" ? theirs : type === "deposit" ? mode : undefined;
-  // Consent is for one chain, and lapses if its risks change.
+  // Consent is for one chain, and lapses if its risks change or it comes to a standstill.
   const terms = JSON.stringify([target?.chain.id, entered?.value?.risks]),
-    accepted = acceptedTerms === terms;
+    waits = Boolean(entered?.value?.standstill),
+    accepted = consent?.terms === terms && (consent.waits || !waits);
   const balances = useLoaded(
     async () =>
       user &&
@@ -102,9 +93,10 @@ export function BridgeForm({ type, preset, session, history, mode }: Props): JSX
       token: token.l1,
       amount: readAmount(asset.amount, token),
       to,
-      onStep: history.recorder(type, task.onStep),
+      onStep: history.recorder(type, task.onStep, { to }),
     };
     if (entered && !accepted) throw new Error("Accept the risks above first.");
+    if (entered && !consent?.waits) await checkStandstill(destination ?? client);
     const fast = await speed.confirm(token, parameters.amount);
     await (destination
       ? client.transferToChain({ ...parameters, destination, fast })
@@ -171,7 +163,7 @@ export function BridgeForm({ type, preset, session, history, mode }: Props): JSX
       <Facts
         rows={{
           ...speed.rows,
-          [speed.isFast ? "Standard time" : "Time"]: mode.value && timeText(type, mode.value),
+          [speed.isFast ? "Standard time" : "Time"]: timeText(type, mode, entered),
           Cost:
             type === "deposit"
               ? typeof fee.value === "bigint" && `${formatAmount(fee.value, from.chain.nativeCurrency)} and gas`
@@ -198,7 +190,11 @@ export function BridgeForm({ type, preset, session, history, mode }: Props): JSX
               <li key={risk}>{risk}</li>
             ))}
           </ul>
-          <Consent accepted={accepted} set={(yes) => accept(yes ? terms : "")} text="I understand these risks." />
+          <Consent
+            accepted={accepted}
+            set={(yes) => setConsent(yes ? { terms, waits } : undefined)}
+            text={`I understand these risks${waits ? ", and that my money waits until the chain goes on" : ""}.`}
+          />
         </div>
       )}
       <button id="send" class="primary" aria-disabled={task.state === "busy"}>

@@ -2,7 +2,9 @@
 // stages always come from the chains.
 import type { MessageId, RequestId, Step, StepName } from "@tandem/viem";
 import { useEffect, useMemo, useState } from "preact/hooks";
+import type { Address } from "viem";
 import type { Session } from "./settings.js";
+import { noteQuestion } from "./unanswered.js";
 
 /** `chain` is a transfer's source. `timeMs` says when it was sent, and is missing in what release 0.4 stored. */
 export type Item = { chain: number; timeMs?: number } & (
@@ -11,11 +13,15 @@ export type Item = { chain: number; timeMs?: number } & (
 export type History = {
   /** The newest first. */
   items: Item[];
-  /** An item without a time counts as the newest. One that is listed already gains only a time that it lacks. */
-  add: (item: Item) => void;
+  /** An item without a time counts as the newest. A listed one gains only a time that it lacks, and gives false. */
+  add: (item: Item) => boolean;
   remove: (item: Item) => void;
   /** An `onStep` that adds the transaction as soon as it is sent, so that closing the page loses nothing. */
-  recorder: (type: Item["type"], next: (step: Step) => void, stepName?: StepName) => (step: Step) => void;
+  recorder: (
+    type: Item["type"],
+    next: (step: Step) => void,
+    about: { to?: Address; stepName?: StepName },
+  ) => (step: Step) => void;
 };
 
 export const keyOf = ({ type, chain, id }: Item): string =>
@@ -31,8 +37,9 @@ function withItem(items: Item[], item: Item): Item[] {
   );
 }
 
-export function useHistory({ site: { chain }, user }: Session): History {
-  const name = `tandem ${chain.id} ${user?.address}`,
+export function useHistory(session: Session): History {
+  const { chain } = session.site;
+  const name = `tandem ${chain.id} ${session.user?.address}`,
     memory = useMemo(() => ({ items: [] as Item[], stored: true }), [name]);
   const [, redraw] = useState({});
   // Another tab may have written, and a browser may refuse storage.
@@ -52,17 +59,24 @@ export function useHistory({ site: { chain }, user }: Session): History {
     addEventListener("storage", read);
     return () => removeEventListener("storage", read);
   }, [name]);
-  const add = (item: Item) => update((items) => withItem(items, item));
+  function add(item: Item): boolean {
+    const isNew = !memory.items.some((other) => keyOf(other) === keyOf(item));
+    update((items) => withItem(items, item));
+    return isNew;
+  }
   const remove = (item: Item) => update((items) => items.filter((other) => keyOf(other) !== keyOf(item)));
   return {
     items: memory.items,
     add,
     remove,
-    recorder(type, next, stepName = type) {
-      let last: Item | undefined;
+    recorder(type, next, { to, stepName = type }) {
+      let last: Item | undefined, forget: (() => void) | undefined;
       return (step) => {
         next(step);
-        if (step.name !== stepName || !step.hash) return;
+        if (step.name !== stepName) return;
+        forget?.();
+        forget = step.hash ? undefined : noteQuestion(session, type, to);
+        if (!step.hash) return;
         if (last) remove(last);
         if (!step.cancelled) add((last = { type, chain: chain.id, id: { hash: step.hash } }));
       };

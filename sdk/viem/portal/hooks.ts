@@ -4,6 +4,8 @@ import { explain } from "./text.js";
 
 export type Loaded<T> = { value?: T; error?: string; cause?: unknown };
 export const REFRESH_MS = 4000;
+/** What has succeeded is said for so long. Activity has what becomes of it. */
+const NEWS_MS = 20_000;
 const changes = new EventTarget();
 
 /** Loads again after an error, and while `repeats` says so. A value never outlives its `inputs`. */
@@ -14,7 +16,7 @@ export function useLoaded<T>(
   everyMs: number | ((value: T) => number) = REFRESH_MS,
 ): Loaded<T> {
   const key = useMemo(() => ({}), inputs),
-    [state, setState] = useState<Loaded<T> & { key?: object }>({});
+    [state, setState] = useState<Loaded<T> & { key?: object; at?: Date }>({});
   useEffect(() => {
     let run = 0,
       timer = 0,
@@ -24,7 +26,7 @@ export function useLoaded<T>(
       clearTimeout(timer);
       const own = ++run,
         found = await load().then(
-          (value) => ({ value, error: undefined, cause: undefined }),
+          (value) => ({ value, at: new Date(), error: undefined, cause: undefined }),
           (error: unknown) => ({ error: explain(error), cause: error }),
         );
       if (done || own !== run) return;
@@ -44,7 +46,9 @@ export function useLoaded<T>(
       listening.abort();
     };
   }, [key]);
-  return state.key === key ? state : {};
+  if (state.key !== key) return {};
+  const { error, value, at } = state;
+  return error && value ? { ...state, error: `${error} What is shown is from ${at?.toLocaleTimeString()}.` } : state;
 }
 
 export const once = (): boolean => false;
@@ -57,27 +61,50 @@ export type Task = {
   onStep: (step: Step) => void;
 };
 
+/** The user has turned to something else, so the outcomes of earlier tasks go. */
+export const moveOn = (): void => void changes.dispatchEvent(new Event("move"));
+addEventListener("input", moveOn, { capture: true });
+
+const IDLE = { state: "idle", text: "" } as const;
+
 export function useTask(): Task {
-  const [shown, show] = useState<Pick<Task, "state" | "text">>({ state: "idle", text: "" }),
-    [lock] = useState({ held: false });
+  const [shown, show] = useState<Pick<Task, "state" | "text">>(IDLE),
+    [work] = useState({ isRunning: false, sent: new Set<string>() });
+  useEffect(() => {
+    // A failure after a transaction stays until the task runs again, lest the user pay twice.
+    if (shown.state !== "good" && (shown.state !== "bad" || work.sent.size > 0)) return;
+    const clear = () => show((now) => (now === shown ? IDLE : now)),
+      timer = shown.state === "good" ? setTimeout(clear, NEWS_MS) : undefined;
+    changes.addEventListener("move", clear);
+    return () => {
+      clearTimeout(timer);
+      changes.removeEventListener("move", clear);
+    };
+  }, [shown]);
+  const sentText = () => (work.sent.size > 0 ? ` Your wallet has sent the ${[...work.sent].join(" and the ")}.` : "");
   return {
     ...shown,
-    onStep: ({ name, hash }) =>
+    onStep({ name, hash, cancelled }) {
+      if (cancelled) work.sent.delete(name);
+      else if (hash) work.sent.add(name);
       show({
         state: "busy",
         text: hash ? `Waiting for the ${name} to be in a block…` : `Confirm the ${name} in your wallet.`,
-      }),
-    run(work) {
-      if (lock.held) return;
-      lock.held = true;
+      });
+    },
+    run(start) {
+      if (work.isRunning) return;
+      work.isRunning = true;
+      work.sent.clear();
+      moveOn();
       show({ state: "busy", text: "Working…" });
-      void work()
+      void start()
         .then(
           (text) => show({ state: "good", text }),
-          (error: unknown) => show({ state: "bad", text: explain(error) }),
+          (error: unknown) => show({ state: "bad", text: explain(error) + sentText() }),
         )
         .then(() => {
-          lock.held = false;
+          work.isRunning = false;
           changes.dispatchEvent(new Event("change"));
         });
     },

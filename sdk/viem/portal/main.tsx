@@ -3,13 +3,15 @@ import { type JSX, render } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { Activity } from "./activity.js";
 import { applyColors } from "./brand.js";
-import { BridgeForm, VERBS, useMode } from "./bridge.js";
+import { BridgeForm, VERBS } from "./bridge.js";
 import { useHistory } from "./history.js";
-import { once, useLoaded } from "./hooks.js";
+import { moveOn, once, useLoaded } from "./hooks.js";
 import { MirrorForm } from "./mirror.js";
+import { useMode } from "./mode.js";
 import { Network } from "./network.js";
 import { Notice } from "./parts.js";
 import { type Session, type Site, type User, clientOf, loadSite } from "./settings.js";
+import { useUnanswered } from "./unanswered.js";
 import { VolitionForm } from "./volition.js";
 import { WalletMenu } from "./wallet.js";
 
@@ -21,6 +23,7 @@ function Main({ session }: { session: Session }): JSX.Element {
     mode = useMode(site.hasBridge ? client : undefined);
   const volition = useLoaded(() => client.getVolition(), []).value,
     [hash, setHash] = useState(location.hash);
+  useUnanswered(session, history);
   useEffect(() => {
     onhashchange = () => setHash(location.hash);
     setHash(location.hash); // a click may have come before this effect
@@ -61,7 +64,7 @@ function Main({ session }: { session: Session }): JSX.Element {
         {tab === "volition" ? (
           volition && <VolitionForm session={session} volition={volition} />
         ) : tab === "mirror" ? (
-          <MirrorForm session={session} history={history} mode={mode.value} />
+          <MirrorForm session={session} history={history} mode={mode} />
         ) : (
           tab && (
             <BridgeForm key={tab + token} type={tab} preset={token} session={session} history={history} mode={mode} />
@@ -70,7 +73,7 @@ function Main({ session }: { session: Session }): JSX.Element {
       </section>
       <div class="stack">
         <Network session={session} history={history} mode={mode.value} />
-        {site.hasBridge && <Activity session={session} history={history} />}
+        {site.hasBridge && <Activity session={session} history={history} standstill={mode.value?.standstill} />}
       </div>
     </main>
   );
@@ -86,6 +89,7 @@ function Portal({ site }: { site: Site }): JSX.Element {
       [],
       (found) => found.length < site.destinations.length,
     ).value ?? [];
+  useEffect(moveOn, [user?.address]);
   useLayoutEffect(() => {
     document.title = site.name || `${site.chain.name} portal`;
     if (site.logo) document.querySelector("link")!.href = site.logo;

@@ -1,10 +1,11 @@
 // Tokens that were born on a chain: how one leaves its home, and what a holder of its mirror should know.
-import { type ChainMode, type Mirror, type TokenMetadata, formatDuration } from "@tandem/viem";
+import type { Mirror, TokenMetadata } from "@tandem/viem";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Address } from "viem";
 import type { History } from "./history.js";
 import { useLoaded, useTask } from "./hooks.js";
+import { type Mode, arrivalText, checkStandstill } from "./mode.js";
 import { AddressOn, Button, Facts, Field, Notice, Outcome, type Token, userOf, watchToken } from "./parts.js";
 import type { Session } from "./settings.js";
 import { formatAmount, formatEstimate, readAddress, readAmount } from "./text.js";
@@ -54,7 +55,7 @@ export function Origin({ session, token }: { session: Session; token?: Token }):
   );
 }
 
-type Props = { session: Session; history: History; mode?: ChainMode };
+type Props = { session: Session; history: History; mode: Mode };
 
 export function MirrorForm({ session, history, mode }: Props): JSX.Element {
   const { client, site, user } = session,
@@ -73,11 +74,12 @@ export function MirrorForm({ session, history, mode }: Props): JSX.Element {
     return { token, metadata, mirror, fee, own: await balance(token), wrapped: await balance(mirror.l2) };
   }, [client, typed]);
   const stage = found?.mirror.stage,
-    time = mode ? `about ${formatDuration(mode.depositSeconds)}` : "as long as a deposit";
+    time = arrivalText(mode) ?? "as long as a deposit";
 
   async function exportIt(token: Address): Promise<string> {
     userOf(session);
-    await client.exportToken({ token, onStep: history.recorder("deposit", task.onStep, "export") });
+    if (!mode.value?.standstill) await checkStandstill(client);
+    await client.exportToken({ token, onStep: history.recorder("deposit", task.onStep, { stepName: "export" }) });
     return "Exported. Follow it under Activity.";
   }
   async function convert({ token, metadata }: NonNullable<typeof found>, wraps: boolean): Promise<string> {

@@ -1,9 +1,9 @@
 // Getting started: the chain's settings for a wallet, and the faucet.
 import { type ChainMode, selectChain, walletsAccept } from "@tandem/viem";
 import type { JSX } from "preact";
-import { modeText } from "./bridge.js";
 import type { History } from "./history.js";
 import { once, useLoaded, useTask } from "./hooks.js";
+import { modeText } from "./mode.js";
 import { AddressOn, Button, Explored, Facts, Notice, Outcome, userOf } from "./parts.js";
 import type { Session } from "./settings.js";
 

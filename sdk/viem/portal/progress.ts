@@ -30,7 +30,8 @@ export type View = Stage &
     /** The chain on which the recipient is paid. */
     toChain: number;
     failed?: boolean;
-    action?: { label: string; redirects?: boolean; run: (options: ClaimOptions) => Promise<unknown> };
+    /** `done` follows "You have". */
+    action?: { label: string; done: string; redirects?: boolean; run: (options: ClaimOptions) => Promise<unknown> };
   };
 
 const REQUEST: Record<RequestStage, Stage> = {
@@ -106,6 +107,7 @@ export async function viewOf({ client, others }: Session, { type, chain, id }: I
       };
     const action = {
       label: "Refund",
+      done: "claimed the refund of",
       redirects: true,
       run: (options: ClaimOptions) => client.refundDeposit({ ...id, ...options }),
     };
@@ -125,6 +127,7 @@ export async function viewOf({ client, others }: Session, { type, chain, id }: I
     const status = await client.getWithdrawalStatus(id);
     const action = {
       label: "Claim",
+      done: "claimed",
       redirects: true,
       run: (options: ClaimOptions) => client.claimWithdrawal({ ...id, ...options }),
     };
@@ -150,9 +153,21 @@ export async function viewOf({ client, others }: Session, { type, chain, id }: I
   const status = await source.getTransferStatus(transfer),
     failed = ["expired", "returned"].includes(status.stage);
   const actions: Record<string, View["action"]> = {
-    relayable: { label: "Relay it myself", run: (options) => source.relayTransfer({ ...transfer, ...options }) },
-    deliverable: { label: "Deliver", run: (options) => source.deliverTransfer({ ...transfer, ...options }) },
-    expired: { label: "Send it back", run: (options) => source.returnTransfer({ ...transfer, ...options }) },
+    relayable: {
+      label: "Relay it myself",
+      done: "relayed",
+      run: (options) => source.relayTransfer({ ...transfer, ...options }),
+    },
+    deliverable: {
+      label: "Deliver",
+      done: "delivered",
+      run: (options) => source.deliverTransfer({ ...transfer, ...options }),
+    },
+    expired: {
+      label: "Send it back",
+      done: "sent back",
+      run: (options) => source.returnTransfer({ ...transfer, ...options }),
+    },
   };
   const view: View = {
     ...status,

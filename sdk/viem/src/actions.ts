@@ -1,5 +1,6 @@
 // Every action takes a client first, and becomes a method of it by `tandemActions`.
 export { getContracts } from "./contracts.js";
+export { listDeposits } from "./deposits.js";
 export { encryptTransaction, getEnvelopeKeys, sendEncryptedTransaction } from "./encrypted.js";
 export { requestFunds } from "./faucet.js";
 export { fillOrder, getOrderStatus } from "./fills.js";

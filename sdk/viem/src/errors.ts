@@ -17,6 +17,9 @@ export class TandemError extends Error {
 /** The node has no block with that transaction: it is pending, was replaced, or the node lags. */
 export class NotInBlockError extends TandemError {}
 
+/** Some of an action's payments were made, as the message says. `cause` kept it from the rest. */
+export class PartlyDoneError extends TandemError {}
+
 const ADVICE: Record<string, string> = {
   AlreadyClaimed: "It has been claimed already.",
   AlreadyDelivered: "It has been delivered already.",

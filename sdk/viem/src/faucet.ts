@@ -1,8 +1,8 @@
 import { randomBytes } from "@noble/hashes/utils.js";
-import { type Address, type Hash, createClient, encodeFunctionData, http, parseEther, toHex } from "viem";
+import { type Address, type Hash, createClient, encodeFunctionData, formatEther, http, parseEther, toHex } from "viem";
 import { testTokenAbi } from "./abi.js";
 import type { BridgeClient } from "./contracts.js";
-import { TandemError } from "./errors.js";
+import { PartlyDoneError, TandemError } from "./errors.js";
 import { deposit } from "./inbox.js";
 import { accountOf, send } from "./send.js";
 
@@ -28,15 +28,27 @@ export async function requestFunds(client: BridgeClient, parameters: FaucetParam
       cause,
     );
   });
+  const given: string[] = [],
+    ether = `${formatEther(amount)} ETH`,
+    gifts = [`${ether} on L1`, ...(token ? ["test tokens on L1"] : []), `a deposit of ${ether}`];
   try {
     await control("hardhat_setBalance", account, toHex(2n * amount + parseEther("1")));
-    await send(l1, "transfer", { to, value: amount }, {});
+    given.push(await send(l1, "transfer", { to, value: amount }, {}));
     if (token) {
       const data = encodeFunctionData({ abi: testTokenAbi, functionName: "mint", args: [to, 100n * amount] });
-      await send(l1, "transfer", { to: token, data }, {});
+      given.push(await send(l1, "transfer", { to: token, data }, {}));
     }
     return await deposit({ ...client, l1 }, { to, amount });
+  } catch (cause) {
+    if (given.length === 0) throw cause;
+    const [got, left] = [gifts.slice(0, given.length), gifts.slice(given.length)].map((some) => some.join(" and "));
+    throw new PartlyDoneError(
+      `You got ${got}, but not ${left}. Ask again later, or deposit from what you got.`,
+      undefined,
+      cause,
+    );
   } finally {
-    await control("hardhat_stopImpersonatingAccount", account);
+    // Its failure must not hide what was paid. The account is never used again.
+    await control("hardhat_stopImpersonatingAccount", account).catch(() => undefined);
   }
 }

@@ -1,9 +1,10 @@
 // What to tell a user before money moves to a chain.
 import { keccak256, toHex, zeroHash } from "viem";
-import { getStorageAt, readContract } from "viem/actions";
+import { getBlock, getStorageAt, readContract } from "viem/actions";
 import { genesisFilesAbi } from "./abi.js";
 import { type BridgeClient, getContracts, getCouncil } from "./contracts.js";
 import { TandemError } from "./errors.js";
+import type { TandemBlock } from "./formatters.js";
 import { FAULT_FREEZE, payoutBlock, secondsToFinality } from "./messages.js";
 import { rpc } from "./rpc.js";
 
@@ -16,6 +17,8 @@ export type ChainMode = {
   finalitySeconds: number;
   /** What this mode can lose. */
   risks: string[];
+  /** Why a deposit would not arrive within `depositSeconds`. It is among the warnings too. */
+  standstill?: string;
   /** What is wrong now. */
   warnings: string[];
 };
@@ -53,6 +56,16 @@ export async function checkEscape(client: BridgeClient): Promise<void> {
   }
 }
 
+/** Half an hour of Ethereum. */
+const ORIGIN_LAG_BLOCKS = 150n;
+
+/** Whether the chain's blocks have stopped following L1's final ones, and so take no deposits. */
+async function ignoresL1(client: BridgeClient): Promise<boolean> {
+  const [head, final] = await Promise.all([getBlock(client), getBlock(client.l1, { blockTag: "finalized" })]),
+    origin = BigInt((head as TandemBlock).tandem?.l1Block ?? 0);
+  return origin > 0n && final.number - origin > ORIGIN_LAG_BLOCKS;
+}
+
 export async function getChainMode(client: BridgeClient): Promise<ChainMode> {
   const { l1 } = client,
     { chain } = await getContracts(client),
@@ -86,10 +99,18 @@ export async function getChainMode(client: BridgeClient): Promise<ChainMode> {
     fromFactory &&
       "Anybody can create a chain like this one. Leaving without its operators needs its true genesis file, which is not checked here.",
   ];
+  const standstill =
+    halted || era.closed
+      ? "The chain has halted. Deposits wait until it restarts."
+      : node.stalled
+        ? "The chain makes no blocks, or its node gets none. Deposits, withdrawals and transfers wait until it goes on."
+        : (await ignoresL1(client))
+          ? "The chain has fallen behind L1. Deposits wait until it has caught up."
+          : undefined;
   const warnings = [
     blocked,
     status.frozen && FAULT_FREEZE,
-    (halted || era.closed) && "The chain has halted. Deposits wait until it restarts.",
+    standstill,
     !node.rollup?.upgradesComplete && "The node has not checked yet whether upgrades are pending.",
     ...(node.rollup?.upgrades ?? []).map(
       ({ readyTime }) =>
@@ -101,6 +122,7 @@ export async function getChainMode(client: BridgeClient): Promise<ChainMode> {
     ordering: node.singleKeyQuorum ? "sequencer" : "validators",
     depositSeconds,
     finalitySeconds: rules.finalityDelay,
+    ...(standstill && { standstill }),
     risks: risks.filter((text) => typeof text === "string"),
     warnings: warnings.filter((text) => typeof text === "string"),
   };

@@ -52,6 +52,8 @@ type Status = Record<"name" | "version" | "chain", string> &
     genesisHash: Hash;
     mode: Mode;
     syncing: boolean;
+    /** Missing up to release 0.5. */
+    stalled?: boolean;
     peers: Quantities<"in" | "out">;
     singleKeyQuorum: boolean;
     ordering: "tip" | "arrival";
@@ -138,6 +140,7 @@ export type TandemRpcSchema = [
   Method<"tandem_estimateFee", [call: RpcTransactionRequest, block?: BlockArgument, overrides?: RpcStateOverride], Fee>,
   Method<"tandem_getBatch", [batch: BatchArgument], Batch | null>,
   Method<"tandem_getBatchProof", [batch: BatchArgument], Quantities<"firstBatch" | "lastBatch" | "proof"> | null>,
+  Method<"tandem_getLeader", [block: BlockArgument], Address | null>,
   Method<"tandem_getChunk", [hash: Hash], Hex | null>,
   Method<"tandem_getMessageProof", [transaction: Hash, index?: Hex], (RpcProof & { stage: BatchStage }) | null>,
   Method<"tandem_getRequest", [indexOrHash: Hex], Request | null>,
