@@ -203,8 +203,11 @@ class Network(contextlib.ExitStack, Settlement):
         """-1 while it is down."""
         return self.rpc(node).head()
 
+    def ops_of(self, node) -> str:
+        return f"http://127.0.0.1:{ports.of_node(self.base, node) + 1000}"
+
     def page(self, path, node=0) -> tuple[int, str]:
-        return page(f"http://127.0.0.1:{ports.of_node(self.base, node) + 1000}{path}")
+        return page(self.ops_of(node) + path)
 
     def node_status(self, node=0):
         """Empty while it is down."""

@@ -87,15 +87,22 @@ class Portal(Browser):
                                         asked.get("data", "0x")))
         return self.sent[-1]
 
-    def read(self, selector: str) -> list[str]:
-        """After the wallet has answered."""
-        while call := self.value("window.asked?.[0]?.call"):
+    def read(self, selector: str, but: str = "") -> list[str]:
+        """After the wallet has answered, `but` for a call of that method."""
+        while (call := self.value("window.asked?.[0]?.call")) and call["method"] != but:
             try:
                 self.value(f"asked.shift().resolve({json.dumps(self.answer(**call))})")
             except WalletError as code:
                 self.value(f"asked.shift().reject({{ code: {code}, message: 'no' }})")
         assert not self.errors, self.errors
         return self.texts(selector)
+
+    def leave_unanswered(self) -> Any:
+        """Returns the transaction's call once the wallet is asked for it. answer() sends it later."""
+        def asked() -> Any:
+            self.read("body", but="eth_sendTransaction")
+            return self.value("asked.find(one => one.call.method === 'eth_sendTransaction')?.call")
+        return until("the wallet's question", asked)
 
     # ---- the user
 

@@ -76,6 +76,7 @@ test('node-rpc-socket',
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 
 foreach name, row : {'address_index': ['e2e', 240], 'block_arguments': ['e2e', 120], 'portal': ['e2e', 300],
+                     'page_faults': ['e2e', 400],
                      'running': ['e2e', 240], 'remote_signer': ['e2e', 240], 'rpc_served': ['e2e', 240]}
   test('node-' + name.replace('_', '-'), find_program('python3'), args: [files('test_' + name + '.py'), tandem],
     suite: [row[0], 'node'], timeout: row[1], env: test_env, depends: [guest_default, chain_images])
