@@ -37,7 +37,7 @@ class Provers(Faults):
     @classmethod
     def setUpClass(cls):
         cls.net = net = cls.enterClassContext(Network(TANDEM))
-        net.begin("-n", 1, "--prover", "cpu", "--block-interval", 100, without=())
+        net.begin("--profile", "single", "--prover", "cpu", without=())
         net.stop("services", PROVER, signal.SIGKILL)
         cls.browser = cls.enterClassContext(Browser())
 
@@ -129,7 +129,7 @@ class Chain(Faults):
                     (*(said["days"][-1][name] for name in ("earned", "earnedByProving", "gas")), said["earned"])]
         net.await_l1("the deposit's fee is distributed", lambda: gwei(report()["earned"]))
         self.open("validator/" + report()["address"])
-        until("the same figures", lambda: shown() == reported())
+        until("the same figures", lambda: shown() == reported(), every=1)
         self.assertEqual(browser.texts(".earnings th"), ["Day", "Earned", "Proving", "Gas on L1"])
         browser.look("earnings")
 
