@@ -13,6 +13,7 @@
 #include "storage/chain_writer.h"
 #include "storage/fault_internal.h"
 #include "storage/files.h"
+#include "storage/vfs.h"
 
 /* Pages in the log between checkpoints: 64 MiB.  A page changed often in that time is written to
  * the database once; a commit that meets the checkpoint waits for it. */
@@ -273,6 +274,8 @@ enum td_error store_chain_commit(struct store_chain *c, struct store_error *erro
         if (c->failed == TD_OK) {
             store_fault_rot(c->db);
             int rc = store_sql_finish(c->statements[STORE_W_COMMIT]);
+            if (rc == SQLITE_OK)
+                rc = store_vfs_check_files(c->db);
             if (rc == SQLITE_OK)
                 rc = store_list_committed(c);
             if (rc == SQLITE_OK)

@@ -78,6 +78,8 @@ bool store_sql_full(int rc)
 /* For whom it is not enough to know that the system said no. */
 static const char *advice(int rc, int system_errno)
 {
+    if (rc == SQLITE_READONLY_DBMOVED)
+        return STORE_DISPLACED;
     switch (rc & 0xFF) {
     case SQLITE_FULL:
         return "the disk is full; free some space and start again";

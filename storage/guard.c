@@ -246,6 +246,8 @@ enum td_error store_guard_put_hashed(struct store_guard *g, const struct store_g
             undo(g);
         return err;
     }
+    if (store_vfs_check_files(g->db) != SQLITE_OK)
+        return fail(error, TD_E_IO, "sign guard", STORE_DISPLACED);
     g->dead = false;
     g->owed = 0;
     return TD_OK;

@@ -19,7 +19,8 @@
  * 4. Opening refuses on any doubt: SQLite's own integrity check, a digest over every slot and the
  *    count of puts, the identity (key and genesis) it was made for, a version this program knows.
  *    What no check in a file can see is an older copy of it: that is the Start rule's [P-10.4].
- * 5. A slot holds the newest bytes put there; a slot never put is empty. */
+ * 5. A slot holds the newest bytes put there; a slot never put is empty.
+ * 6. A put fails if the file or its log has been removed or replaced since the opening. */
 #pragma once
 
 #include <stdbool.h>

@@ -80,6 +80,8 @@ static enum td_error end(struct store_outbox *o, int rc, struct store_error *err
     if (rc == SQLITE_OK)
         rc = store_sql_run(o->db, "COMMIT");
     if (rc == SQLITE_OK)
+        rc = store_vfs_check_files(o->db);
+    if (rc == SQLITE_OK)
         return TD_OK;
     enum td_error err = store_sql_fail(error, o->path, o->db, rc);
     if (sqlite3_get_autocommit(o->db) == 0)

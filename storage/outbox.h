@@ -7,6 +7,7 @@
  *     anchor    number, time, hash of one finalized block        tells L1s of one chain id apart
  *
  * 1. Every change is one transaction and on stable storage when the call returns TD_OK.
+ *    It fails with TD_E_IO if the file or its log has been removed or replaced since the opening.
  * 2. After TD_E_IO nothing may be assumed of what is on disk: no later call succeeds, the process
  *    must end and open the file anew.
  * 3. One process at a time: two that count the same account's nonces would fight each other.

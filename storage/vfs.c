@@ -1,23 +1,33 @@
+#define _POSIX_C_SOURCE 200809L
 #include "storage/vfs.h"
 
 #include <errno.h>
 #include <stddef.h>
+#include <sys/stat.h>
 
 #include "base/core/assert.h"
+#include "base/host/file.h"
 #include "base/host/folder.h"
+#include "storage/chain_internal.h"
 
 #define REWRITE_BYTES (64 << 10)
 /* SQLite leaves the numbers above 100 to applications. */
 #define CONTROL_REWRITE_LOG 0x5401
 #define CONTROL_ASK_REWRITE_LOG 0x5402
+#define CONTROL_CHECK_FILE 0x5403
 
 /* It follows the system's own state of a file, so that all other methods need no wrapper. */
 struct tail {
     sqlite3_io_methods methods;
     int (*read)(sqlite3_file *file, void *out, int len, sqlite3_int64 at);
+    int (*write)(sqlite3_file *file, const void *data, int len, sqlite3_int64 at);
     int (*sync)(sqlite3_file *file, int flags);
     int (*control)(sqlite3_file *file, int operation, void *argument);
     const char *unlisted; /* the name of a log or journal whose folder is not synced yet */
+    const char *name;     /* NULL: the system has no such file */
+    ino_t inode;
+    struct timespec modified; /* at the last check */
+    bool is_unwritten;        /* by this connection, since that check */
     bool is_database, has_lost_writes, rewrites_log;
 };
 
@@ -36,6 +46,27 @@ static int read_file(sqlite3_file *file, void *out, int len, sqlite3_int64 at)
         return rc;
     failed_reads++;
     return SQLITE_IOERR_READ;
+}
+
+static int write_file(sqlite3_file *file, const void *data, int len, sqlite3_int64 at)
+{
+    tail_of(file)->is_unwritten = false;
+    return tail_of(file)->write(file, data, len, at);
+}
+
+static bool is_displaced(struct tail *tail)
+{
+    struct stat now;
+    if (tail->name == NULL)
+        return false;
+    if (stat(tail->name, &now) != 0)
+        return !td_errno_may_pass(errno);
+    const bool is_overwritten = tail->rewrites_log && tail->is_unwritten &&
+                                (now.st_mtim.tv_sec != tail->modified.tv_sec ||
+                                 now.st_mtim.tv_nsec != tail->modified.tv_nsec);
+    tail->modified = now.st_mtim;
+    tail->is_unwritten = true;
+    return is_overwritten || now.st_ino != tail->inode;
 }
 
 /* A folder that cannot be read cannot be synced, now or later. */
@@ -58,6 +89,8 @@ static int control_file(sqlite3_file *file, int operation, void *argument)
         tail->rewrites_log = true;
     else if (operation == CONTROL_ASK_REWRITE_LOG)
         *(bool *)argument = tail->rewrites_log;
+    else if (operation == CONTROL_CHECK_FILE)
+        *(bool *)argument = is_displaced(tail);
     else
         return tail->control(file, operation, argument);
     return SQLITE_OK;
@@ -97,14 +130,22 @@ static int open_file(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int
     const int rc = below->xOpen(below, name, file, flags, out_flags);
     if (rc == SQLITE_OK) {
         struct tail *tail = tail_of(file);
+        struct stat about = {};
+        const bool exists = name != NULL && stat(name, &about) == 0;
         *tail = (struct tail){
             .methods = *file->pMethods,
             .read = file->pMethods->xRead,
+            .write = file->pMethods->xWrite,
             .sync = file->pMethods->xSync,
             .control = file->pMethods->xFileControl,
+            .name = exists ? name : NULL,
+            .inode = about.st_ino,
+            .modified = about.st_mtim,
+            .is_unwritten = true,
             .is_database = flags & SQLITE_OPEN_MAIN_DB,
             .unlisted = flags & (SQLITE_OPEN_WAL | SQLITE_OPEN_MAIN_JOURNAL) ? name : NULL};
         tail->methods.xRead = read_file;
+        tail->methods.xWrite = write_file;
         tail->methods.xSync = sync_file;
         tail->methods.xFileControl = control_file;
         file->pMethods = &tail->methods;
@@ -132,6 +173,16 @@ void store_vfs_register(struct store_vfs *layer)
 void store_vfs_rewrite_log(sqlite3 *db)
 {
     (void)sqlite3_file_control(db, "main", CONTROL_REWRITE_LOG, NULL);
+}
+
+int store_vfs_check_files(sqlite3 *db)
+{
+    sqlite3_file *log = store_log_file(db);
+    bool displaced = false;
+    (void)sqlite3_file_control(db, "main", CONTROL_CHECK_FILE, &displaced);
+    if (!displaced && log != NULL)
+        (void)log->pMethods->xFileControl(log, CONTROL_CHECK_FILE, &displaced);
+    return displaced ? SQLITE_READONLY_DBMOVED : SQLITE_OK;
 }
 
 /* Without space, or with a reader in the way, the next commit tries again. */

@@ -37,6 +37,12 @@ void store_vfs_rewrite_log(sqlite3 *db);
  * although it is durable. */
 void store_vfs_checkpoint_at(sqlite3 *db, int frames);
 
+#define STORE_DISPLACED "the file or its log (-wal) was removed or replaced while it was in use"
+/* Returns SQLITE_READONLY_DBMOVED if a name no longer leads to the open database or log, so that
+ * the next opening would not find what was committed.  After store_vfs_rewrite_log, which is for a
+ * sole writer, it also notices a copy over the database.  Cost: two stat calls. */
+int store_vfs_check_files(sqlite3 *db);
+
 /* Returns how many reads of databases have failed on the calling thread.  A finding of damage means
  * nothing if the number has grown since the examination began. */
 uint64_t store_failed_reads(void);

@@ -108,6 +108,18 @@ Test(chain, every_kind_of_row_comes_back_also_after_reopening)
     store_chain_close(c);
 }
 
+Test(chain, a_commit_to_a_removed_file_fails)
+{
+    struct store_error why;
+    struct store_chain *c = chain_open(true);
+    cr_assert_eq(remove(chain_path), 0);
+    chain_begin(c);
+    chain_put_all(c, 1);
+    cr_expect_eq(store_chain_commit(c, &why), TD_E_IO);
+    cr_expect_not_null(strstr(why.text, "removed or replaced"), "%s", why.text);
+    store_chain_close(c);
+}
+
 Test(chain, newest_put_wins_and_empty_removes_an_item)
 {
     struct store_chain *c = chain_open(true);

@@ -403,6 +403,13 @@ static void create_guard(void)
     cr_assert_eq(store_guard_create(path, &ME, NULL, 0, &e), TD_OK, "%s", e.text);
 }
 
+static void run_in_folder(const char *commands)
+{
+    char line[200];
+    snprintf(line, sizeof line, "set -e; cd %s; %s", folder, commands);
+    cr_assert_eq(system(line), 0, "%s", line);
+}
+
 Test(guard_file, puts_do_not_grow_a_reserved_log)
 {
     struct store_guard *g;
@@ -419,6 +426,28 @@ Test(guard_file, puts_do_not_grow_a_reserved_log)
     cr_assert_eq(stat(log, &after), 0);
     cr_expect_eq(after.st_size, before.st_size);
     store_guard_close(g);
+}
+
+/* The last way keeps the inode, as cp does. */
+Test(guard_file, a_put_fails_once_its_file_is_removed_or_replaced)
+{
+    static const char *const WAYS[] = {"rm guard.db", "rm guard.db-wal", "mv old guard.db",
+                                       "cp guard.db-wal a; mv a guard.db-wal",
+                                       "cp -p old guard.db"};
+    for (size_t i = 0; i < sizeof WAYS / sizeof WAYS[0]; i++) {
+        struct store_guard *g;
+        struct store_error e;
+        create_guard();
+        run_in_folder("cp guard.db old; touch -d yesterday old");
+        cr_assert_eq(store_guard_open(&g, path, &ME, &e), TD_OK, "%s", e.text);
+        cr_assert_eq(put_step(g, 2, &e), TD_OK, "%s", e.text);
+        run_in_folder(WAYS[i]);
+        cr_expect_eq(put_step(g, 3, &e), TD_E_IO, "%s", WAYS[i]);
+        cr_expect_not_null(strstr(e.text, "removed or replaced"), "%s", WAYS[i]);
+        cr_expect_eq(put_step(g, 4, &e), TD_E_IO, "%s", WAYS[i]);
+        store_guard_close(g);
+        run_in_folder("rm -f old guard.db guard.db-wal");
+    }
 }
 
 /* A vote changes the record's first and last bytes. */

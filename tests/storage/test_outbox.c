@@ -43,6 +43,20 @@ static void put(struct store_outbox *o, uint64_t nonce, uint32_t variant, uint64
     cr_assert_eq(store_outbox_put_tx(o, &tx, &e), TD_OK, "%s", e.text);
 }
 
+Test(storage_outbox, nothing_is_kept_in_a_removed_file, .init = chain_folder_make,
+     .fini = chain_folder_remove)
+{
+    static const char *const NAMES[] = {"l1.db-wal", "l1.db"};
+    for (uint32_t i = 0; i < 2; i++) {
+        struct store_outbox *o = open_box();
+        const struct store_outbox_tx tx = {.nonce = i, .intent = add(o, NAMES[i], 0, TD_OK)};
+        cr_assert_eq(remove(chain_folder_file(NAMES[i])), 0);
+        cr_expect_eq(store_outbox_put_tx(o, &tx, &e), TD_E_IO, "%s", NAMES[i]);
+        cr_expect_not_null(strstr(e.text, "removed or replaced"), "%s", e.text);
+        store_outbox_close(o);
+    }
+}
+
 Test(storage_outbox, an_intent_from_start_to_end, .init = chain_folder_make,
      .fini = chain_folder_remove)
 {
