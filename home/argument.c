@@ -1,5 +1,7 @@
 #include "home/argument.h"
 
+#include <string.h>
+
 #include "base/host/quantity.h"
 #include "common/exit_codes.h"
 
@@ -11,6 +13,25 @@ static int verdict(const struct node_cli *cli, FILE *err, const char *name, cons
     if (why != NULL)
         return node_cli_fail(cli, err, NODE_EXIT_USAGE, "%s: \"%.90s\" %s", name, text, why);
     return NODE_EXIT_OK;
+}
+
+static bool has_word(const char *text, const char *word)
+{
+    for (const char *at = text; (at = strstr(at, word)) != NULL;) {
+        at += strlen(word);
+        if (*at != '-' && (*at < 'a' || *at > 'z'))
+            return true;
+    }
+    return false;
+}
+
+size_t node_cli_select_flags(struct node_cli_flag *flags, size_t count, const char *text)
+{
+    size_t selected = 0;
+    for (size_t i = 0; i < count; i++)
+        if (has_word(text, flags[i].name))
+            flags[selected++] = flags[i];
+    return selected;
 }
 
 int node_cli_address(const struct node_cli *cli, FILE *err, const char *name, const char *text,

@@ -15,6 +15,9 @@ void node_cli_warn_of_dust(const struct node_cli *cli, FILE *err, const char *na
 int node_cli_amount(const struct node_cli *cli, FILE *err, const char *name, const char *text,
                     struct td_wei *out);
 
+/* Moves the flags that are words of `text` to the front, and returns how many they are. */
+size_t node_cli_select_flags(struct node_cli_flag *flags, size_t count, const char *text);
+
 #define NODE_CLI_SECOND_NS INT64_C(1000000000)
 
 /* A number least .. most of the flag's own unit, which is `unit_ns` or `unit_bytes` long: bare, or

@@ -376,6 +376,22 @@ int node_home_l1_key(const struct node_cli *cli, FILE *err, struct node_key_file
     return identify(cli, err, out, own ? path : NULL);
 }
 
+/* The owner can never be changed, and whoever takes the machine takes every key of the home. */
+int node_home_check_owner(const struct node_cli *cli, FILE *err, const struct td_addr *validator,
+                          const struct td_addr *owner, const char *advice)
+{
+    char path[NODE_PATH_BYTES];
+    struct node_key_file account;
+    node_cli_path(path, cli, NODE_OPT_L1_KEYSTORE, NODE_L1_KEY_FILE);
+    node_home_key_look(&account, path);
+    if (td_addr_is_zero(owner) || (validator != NULL && td_addr_eq(owner, validator)) ||
+        (account.readable && td_addr_eq(owner, &account.addr)))
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "on a production chain, no key of the home %s may own the stake\n%s",
+                             cli->home, advice);
+    return NODE_EXIT_OK;
+}
+
 int node_home_unlock(const struct node_cli *cli, FILE *err, const struct node_key_file *file,
                      const struct node_password *password, struct td_secp_key *key)
 {

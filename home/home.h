@@ -85,6 +85,14 @@ bool node_home_has_guard(const struct node_cli *cli);
  * keystore that names no address. */
 int node_home_l1_key(const struct node_cli *cli, FILE *err, struct node_key_file *out);
 
+/* For the stake of a production chain.  NODE_EXIT_USAGE, with `advice` as the complaint's hint, if
+ * `owner` is the validator (NULL: it has no key yet) or the home's L1 account, for which zero
+ * stands too. */
+int node_home_check_owner(const struct node_cli *cli, FILE *err, const struct td_addr *validator,
+                          const struct td_addr *owner, const char *advice);
+#define NODE_L1_KEY_FILE "l1/key.json"
+#define NODE_OWNER_ADVICE "Name an account whose key is elsewhere: --owner ADDRESS"
+
 /* The key in the file at `path` ("-": standard input): 64 hex digits, or a keystore whose password
  * is node_home_password(password_file).  The key is valid for secp256k1 and matches the address
  * that the keystore names, if it names one.  For a `pkcs11:` URI the password is the token's PIN.

@@ -338,8 +338,7 @@ int node_l1_deploy_check(const struct node_l1_deployment *c, bool expected, bool
                       "the contract that the genesis file names serves another chain");
 }
 
-static enum td_error read_committee(const struct node_l1_deployment *c,
-                                    struct node_l1_committee *out)
+static enum td_error read_once(const struct node_l1_deployment *c, node_l1_reader read, void *out)
 {
     struct node_l1_at at = {.rpc = c->rpc};
     uint64_t epochs = 0;
@@ -348,19 +347,33 @@ static enum td_error read_committee(const struct node_l1_deployment *c,
         err = node_l1_view(&at, &c->genesis->contract, abi_chain_epochs(&epochs));
     if (err != TD_OK || epochs == 0) /* an endpoint that lags */
         return TD_E_IO;
-    return node_l1_any_committee_read(&at, &c->genesis->contract, out);
+    return read(&at, c->genesis, out);
+}
+
+int node_l1_deploy_read(const struct node_l1_deployment *c, node_l1_reader read, void *out)
+{
+    const uint64_t until = l1_now_s() + L1_PATIENCE_S;
+    enum td_error err;
+    while ((err = read_once(c, read, out)) != TD_OK && l1_now_s() < until)
+        nanosleep(&(struct timespec){.tv_sec = 1}, NULL);
+    return err == TD_OK
+               ? NODE_EXIT_OK
+               : FAIL(c, NODE_EXIT_UNAVAILABLE, "L1 does not answer: %s", l1_rpc_why(c->rpc));
+}
+
+static enum td_error read_committee(const struct node_l1_at *at, const struct node_genesis *g,
+                                    void *out)
+{
+    return node_l1_any_committee_read(at, &g->contract, out);
 }
 
 int node_l1_deploy_check_data(const struct node_l1_deployment *c,
                               const struct node_l1_committee *wanted)
 {
-    const uint64_t until = l1_now_s() + L1_PATIENCE_S;
     struct node_l1_committee there;
-    enum td_error err;
-    while ((err = read_committee(c, &there)) != TD_OK && l1_now_s() < until)
-        nanosleep(&(struct timespec){.tv_sec = 1}, NULL);
-    if (err != TD_OK)
-        return FAIL(c, NODE_EXIT_UNAVAILABLE, "L1 does not answer: %s", l1_rpc_why(c->rpc));
+    const int code = node_l1_deploy_read(c, read_committee, &there);
+    if (code != NODE_EXIT_OK)
+        return code;
     if (there.volition && wanted->count == 0) /* the timelock may have appointed it */
         return NODE_EXIT_OK;
     if (there.count == 0 && wanted->volition)

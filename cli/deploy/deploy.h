@@ -25,6 +25,11 @@ struct node_l1_deployment {
  * does not have the chain. */
 int node_l1_deploy_check(const struct node_l1_deployment *d, bool expected, bool *started);
 
+/* Calls `read` at a head that has the started chain, for up to half a minute until it succeeds. */
+typedef enum td_error (*node_l1_reader)(const struct node_l1_at *at, const struct node_genesis *g,
+                                        void *out);
+int node_l1_deploy_read(const struct node_l1_deployment *d, node_l1_reader read, void *out);
+
 /* Whether the started chain has this data mode and, unless the timelock has replaced it, this
  * committee.  NODE_EXIT_CHECK_FAILED: an earlier run chose otherwise. */
 int node_l1_deploy_check_data(const struct node_l1_deployment *d,

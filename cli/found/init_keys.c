@@ -17,7 +17,6 @@
 #include "home/ports.h"
 
 #define PASSWORD_FILE "password"
-#define L1_KEY_FILE "l1/key.json"
 #define PASSWORD_RANDOM_BYTES 32u
 
 static bool is_remote(const struct node_init *n)
@@ -56,7 +55,7 @@ static bool lacks_l1_key(const struct node_init *n)
 {
     char path[NODE_PATH_BYTES];
     node_cli_path(path, n->cli, NODE_OPT_L1_KEYSTORE, "");
-    return strcmp(node_init_option(n, NODE_OPT_L1_KEYSTORE), L1_KEY_FILE) == 0 &&
+    return strcmp(node_init_option(n, NODE_OPT_L1_KEYSTORE), NODE_L1_KEY_FILE) == 0 &&
            access(path, F_OK) != 0;
 }
 
@@ -171,25 +170,11 @@ static struct td_addr choose_owner(const struct node_init *n)
     return v != NULL && !td_addr_is_zero(&v->owner) ? v->owner : n->account;
 }
 
-static bool is_hot(const struct node_init *n, const struct td_addr *addr)
-{
-    char path[NODE_PATH_BYTES];
-    struct node_key_file account;
-    node_cli_path(path, n->cli, NODE_OPT_L1_KEYSTORE, L1_KEY_FILE);
-    node_home_key_look(&account, path);
-    return (n->has_key && td_addr_eq(addr, &n->key.addr)) ||
-           (account.readable && td_addr_eq(addr, &account.addr));
-}
-
-/* The owner can never be changed, and whoever takes the machine takes every key of the home. */
 static int check_owner_is_cold(const struct node_init *n)
 {
     const struct td_addr owner = choose_owner(n);
-    return !td_addr_is_zero(&owner) && !is_hot(n, &owner)
-               ? NODE_EXIT_OK
-               : NODE_INIT_FAIL(n, NODE_EXIT_USAGE,
-                                "on a production chain, no key of this home may own the stake\n"
-                                "Name an account whose key is elsewhere: --owner ADDRESS");
+    return node_home_check_owner(n->cli, n->err, n->has_key ? &n->key.addr : NULL, &owner,
+                                 NODE_OWNER_ADVICE);
 }
 
 /* A mistyped password must not get into tandem.toml, nor encrypt an account that is then funded. */
@@ -235,7 +220,7 @@ int node_init_plan_keys(struct node_init *n)
      * too short to encrypt one. */
     if (code == NODE_EXIT_OK && l1 && !(is_signer(n) && n->flags.owner != NULL) && !has_token(n) &&
         node_init_option(n, NODE_OPT_L1_KEYSTORE)[0] == '\0')
-        code = node_init_choose(n, "--validator", NODE_OPT_L1_KEYSTORE, L1_KEY_FILE);
+        code = node_init_choose(n, "--validator", NODE_OPT_L1_KEYSTORE, NODE_L1_KEY_FILE);
     return code == NODE_EXIT_OK ? check_existing_key(n) : code;
 }
 

@@ -5,6 +5,7 @@
 #include "cli/governance/governance.h"
 #include "cli/verify/keys.h"
 #include "common/exit_codes.h"
+#include "home/argument.h"
 
 #define COMMON                                                                                     \
     "  --sender FILE    keystore or hex key of the account; else [l1] keystore\n"                  \
@@ -112,9 +113,9 @@ static int dispatch(enum node_gov_command command, FILE *out, FILE *err, int arg
         COMMANDS[command].name, COMMANDS[command].usage,     flags,
         COMMON_FLAGS,           COMMANDS[command].words_min, COMMANDS[command].words_max};
     struct node_cli cli;
-    for (size_t i = COMMON_FLAGS; i < sizeof flags / sizeof flags[0]; i++)
-        if (strstr(COMMANDS[command].flags, flags[i].name) != NULL)
-            flags[spec.flag_count++] = flags[i];
+    spec.flag_count +=
+        node_cli_select_flags(flags + COMMON_FLAGS, sizeof flags / sizeof flags[0] - COMMON_FLAGS,
+                              COMMANDS[command].flags);
     int code = node_cli_parse(&cli, &spec, out, err, argc, argv);
     if (code == NODE_EXIT_OK && o.print && s->cold.file != NULL)
         code =

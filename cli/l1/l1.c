@@ -10,6 +10,7 @@
 #include "base/core/hex.h"
 #include "cli/l1/subcommands.h"
 #include "common/exit_codes.h"
+#include "home/argument.h"
 #include "home/home.h"
 
 /* An L1 that is started at the same moment answers soon. */
@@ -112,7 +113,7 @@ int l1_account(struct l1_command *c)
 
 /* ---- dispatch */
 
-/* Every subcommand accepts every option, but its help lists only those that it reads. */
+/* A subcommand accepts the options that its help names, and no others. */
 static const struct {
     const char *commands, *lines;
 } OPTIONS[] = {
@@ -128,7 +129,7 @@ static const struct {
      "  --governor ADDR   who may schedule upgrades; development chains: the account that pays\n"},
     {"deploy",
      "  --stake-unit AMT  the stake that weighs 1 (1ether); amounts: 32ether, 1.5gwei, or wei\n"
-     "  --fund AMT        for the L1 account of each validator, and of any other HOME named\n"},
+     "  --fund AMT        for the owner of each stake, and the L1 account of any other HOME\n"},
     {"deploy upgrade",
      "  --council LIST    twelve addresses with commas; none (the default); or development\n"
      "  --governance STAGE  stage1 (the default); or stage2: upgrades wait 45 days, and the\n"
@@ -158,8 +159,9 @@ static const struct {
     {"deploy upgrade verify",
      "  --setup FILE      that set-up (prover.setup); verify needs it too\n"},
     {"deploy upgrade", "  --provisional     accept that no release has proven with that file\n"},
-    {"deploy", "  --dry-run         deploy: print owners, addresses and cost, and send nothing\n"
-               "  --upgrade         deploy: then go on as `tandem l1 upgrade --wait`\n"},
+    {"deploy",
+     "  --dry-run         deploy: print owners, addresses and cost, and send nothing\n"
+     "  --upgrade         deploy: then go on with `tandem l1 upgrade`, and wait for it\n"},
 };
 static const char EXIT_CODES[] =
     "Exit: 0 done; 1 the contracts do not say what they should; 66 no such file; 69 L1 does not "
@@ -220,7 +222,7 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
 {
     char name[32], usage[4096];
     struct node_cli *cli = &c->prover.cli;
-    const struct node_cli_flag flags[] = {
+    struct node_cli_flag flags[] = {
         {.name = "--l1", .value = &c->url},
         {.name = "--genesis", .value = &c->genesis_file},
         {.name = "--sender", .value = &c->sender},
@@ -259,27 +261,20 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
             COMMANDS[which].about);
     print_options(text, COMMANDS[which].name);
     (void)fclose(text);
-    const struct node_cli_spec spec = {.command = name,
-                                       .usage = usage,
-                                       .flags = flags,
-                                       .flag_count = sizeof flags / sizeof flags[0],
-                                       .words_max = COMMANDS[which].words_max};
+    const struct node_cli_spec spec = {
+        .command = name,
+        .usage = usage,
+        .flags = flags,
+        .flag_count = node_cli_select_flags(flags, sizeof flags / sizeof flags[0], usage),
+        .words_max = COMMANDS[which].words_max};
     int code = node_cli_parse(cli, &spec, c->prover.out, c->prover.err, argc, argv);
-    if (code == NODE_EXIT_OK && c->dry_run && COMMANDS[which].run != l1_deploy)
-        code =
-            node_cli_fail(cli, c->prover.err, NODE_EXIT_USAGE, "--dry-run goes with deploy only");
-    if (code == NODE_EXIT_OK && c->choices.capacity != NULL &&
-        (COMMANDS[which].run != l1_upgrade || c->choices.inbox_rate != NULL))
+    if (code == NODE_EXIT_OK && c->choices.capacity != NULL && c->choices.inbox_rate != NULL)
         code = node_cli_fail(cli, c->prover.err, NODE_EXIT_USAGE,
-                             "--capacity goes with upgrade only, and not with --inbox-rate\nA "
-                             "deployment declares the genesis file's provingCapacity");
+                             "--capacity or --inbox-rate, not both");
     if (code == NODE_EXIT_OK && c->cold.file != NULL && c->choices.back && c->sender == NULL)
         code = node_cli_fail(
             cli, c->prover.err, NODE_EXIT_USAGE,
             "--back is paid by the sender, and not by --from\nName that account with --sender");
-    if (code == NODE_EXIT_OK && c->cold.file != NULL && COMMANDS[which].run != l1_upgrade)
-        code =
-            node_cli_fail(cli, c->prover.err, NODE_EXIT_USAGE, "--unsigned goes with upgrade only");
     if (code == NODE_EXIT_OK && !cli->help) /* --sender pays for the new contracts */
         code = l1_unsigned_open(&c->cold, cli, c->prover.err, NULL);
     code = l1_execute(c, code, COMMANDS[which].run);

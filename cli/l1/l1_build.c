@@ -182,9 +182,10 @@ int l1_find_contracts(struct l1_command *c, char out[NODE_PATH_BYTES])
 int l1_build(struct l1_command *c)
 {
     char root[NODE_PATH_BYTES];
-    if (c->prover.cli.word_count > 0)
-        return build_contracts(c, c->prover.cli.words[0]);
-    if (node_is_installed()) {
+    const char *named = c->prover.cli.word_count > 0 ? c->prover.cli.words[0] : c->source;
+    if (named != NULL)
+        return build_contracts(c, named);
+    if (node_is_installed() || c->contracts != NULL) {
         int code = l1_find_contracts(c, root);
         if (code == NODE_EXIT_OK)
             fprintf(c->prover.out,

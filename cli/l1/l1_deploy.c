@@ -209,8 +209,10 @@ static int confirm_risks(struct deploying *d)
     const struct td_addr gatekeeper = node_l1_gatekeeper(&d->in);
     const bool unguarded = !c->by_factory && c->choices.council == NULL && !c->no_council;
     const bool for_sale = td_addr_is_zero(&gatekeeper) && !c->open;
+    const bool sender_owns =
+        c->by_factory && node_l1_is_closed(&c->genesis) && c->choices.admission == NULL;
     char answer[8] = "";
-    if (c->genesis.development || (!unguarded && !for_sale))
+    if (c->genesis.development || (!unguarded && !for_sale && !sender_owns))
         return NODE_EXIT_OK;
     if (unguarded)
         node_cli_warn(&c->prover.cli, c->prover.err,
@@ -220,6 +222,10 @@ static int confirm_risks(struct deploying *d)
         node_cli_warn(&c->prover.cli, c->prover.err,
                       "without a gatekeeper, a stranger can buy the quorum in about 46 "
                       "days\nName one with --admission ADDR, or accept that with --open");
+    if (sender_owns)
+        node_cli_warn(&c->prover.cli, c->prover.err,
+                      "the deployer's key would own the registry, and its thief could replace the "
+                      "sequencer\nName an owner, such as a Safe, with --admission ADDR");
     if (c->dry_run)
         return NODE_EXIT_OK;
     if (isatty(STDIN_FILENO) != 1 || isatty(fileno(c->prover.err)) != 1)
@@ -228,6 +234,20 @@ static int confirm_risks(struct deploying *d)
     return fgets(answer, sizeof answer, stdin) != NULL && strcmp(answer, "yes\n") == 0
                ? NODE_EXIT_OK
                : fail(d, NODE_EXIT_CHECK_FAILED, "nothing was sent");
+}
+
+/* An interrupted run's transactions may have been on their way, with its options. */
+static int check_result(struct deploying *d, bool earlier)
+{
+    bool started;
+    int code = node_l1_deploy_check(&d->on, true, &started);
+    if (code == NODE_EXIT_OK && !earlier && td_protocol_has_chunks(d->c->genesis.version))
+        code = node_l1_deploy_check_data(&d->on, &d->in.choices.committee);
+    if (code == NODE_EXIT_OK && !earlier)
+        code = l1_check_choices(d->c, &d->in, d->c->upgrade);
+    if (code == NODE_EXIT_OK)
+        say(d, "the chain is on L1");
+    return code;
 }
 
 static int deploy(struct deploying *d)
@@ -248,13 +268,14 @@ static int deploy(struct deploying *d)
         return code;
     say(d, "asking L1");
     code = l1_open_to_sign(d->c);
-    d->on = (struct node_l1_deployment){&d->c->prover.cli, d->c->prover.out, d->c->prover.err,
-                                        d->c->rpc, &d->c->genesis};
+    d->on = l1_deployment(d->c);
     if (code == NODE_EXIT_OK)
         code = node_l1_deploy_check(&d->on, false, &started);
     const bool earlier = code == NODE_EXIT_OK && started;
     if (earlier && d->c->choices.data != NULL)
         code = node_l1_deploy_check_data(&d->on, &d->in.choices.committee);
+    if (code == NODE_EXIT_OK && started)
+        code = l1_check_choices(d->c, &d->in, d->c->upgrade);
     if (code == NODE_EXIT_OK && started && d->in.deposits.count == 0) {
         say(d, "the chain is on L1 already");
         if (d->c->choices.proofs != NULL && !d->c->upgrade)
@@ -284,13 +305,7 @@ static int deploy(struct deploying *d)
                     "the contracts are there; %" PRIu32 " validators have not agreed yet\n"
                     "Collect what `tandem l1 register` writes for each and name the files here",
                     d->missing);
-    code = node_l1_deploy_check(&d->on, true, &started);
-    /* An interrupted run's transactions may have been on their way, with its options. */
-    if (code == NODE_EXIT_OK && !earlier && td_protocol_has_chunks(d->c->genesis.version))
-        code = node_l1_deploy_check_data(&d->on, &d->in.choices.committee);
-    if (code == NODE_EXIT_OK)
-        say(d, "the chain is on L1");
-    return code;
+    return check_result(d, earlier);
 }
 
 int l1_deploy(struct l1_command *c)

@@ -44,6 +44,7 @@ int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_a
 int l1_register(struct l1_command *c)
 {
     struct node_l1_registration r;
+    struct node_key_file key;
     struct td_addr registry;
     char text[2u * sizeof r + 3u];
     int code =
@@ -55,6 +56,11 @@ int l1_register(struct l1_command *c)
     if (code == NODE_EXIT_OK && node_genesis_exposed_on_l1(&c->genesis, &r.owner))
         code = node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_USAGE,
                              "--owner: this account's key is published");
+    if (code == NODE_EXIT_OK && !c->genesis.development)
+        code = node_signer_key(&c->prover.cli, c->prover.err, &key);
+    if (code == NODE_EXIT_OK && !c->genesis.development)
+        code = node_home_check_owner(&c->prover.cli, c->prover.err, &key.addr, &r.owner,
+                                     NODE_OWNER_ADVICE);
     if (code != NODE_EXIT_OK)
         return code;
     code = l1_sign(c, &c->prover.cli, &registry, &r);
@@ -68,28 +74,45 @@ int l1_register(struct l1_command *c)
 
 /* ---- for who deploys */
 
-/* Of a home on this machine.  The stake is its L1 account's, or the validator's own. */
+/* The owner that the genesis file names; else the home's L1 account, or the validator itself. */
+static int choose_owner(struct l1_command *c, const struct node_cli *home, struct td_addr *out)
+{
+    struct node_key_file key;
+    FILE *err = c->prover.err;
+    int code = node_signer_key(home, err, &key);
+    if (code != NODE_EXIT_OK)
+        return code;
+    const struct node_genesis_validator *v = node_genesis_validator(&c->genesis, &key.addr);
+    if (v != NULL && !c->genesis.development)
+        code = node_home_check_owner(
+            home, err, &key.addr, &v->owner,
+            "In place of the home, name the file that `tandem l1 register` writes there");
+    if (v != NULL && !td_addr_is_zero(&v->owner))
+        key.addr = v->owner;
+    else if (code == NODE_EXIT_OK &&
+             node_config_text(&home->config, NODE_OPT_L1_KEYSTORE)[0] != '\0')
+        code = node_home_l1_key(home, err, &key);
+    *out = key.addr;
+    return code;
+}
+
+/* Of a home on this machine. */
 static int from_home(struct l1_command *c, const char *path, const struct td_addr *registry,
                      struct node_l1_registration *out)
 {
-    static const struct node_cli_spec SPEC = {.command = "l1 deploy", .usage = ""};
+    const struct node_cli_spec spec = {.command = c->prover.cli.spec->command, .usage = ""};
     char name[] = "deploy", flag[] = "--home", *argv[] = {name, flag, (char *)path, NULL};
-    struct node_key_file key;
     FILE *err = c->prover.err;
     struct node_cli *home = calloc(1, sizeof *home);
     if (home == NULL)
         return NODE_EXIT_INTERNAL;
-    int code = node_cli_parse(home, &SPEC, c->prover.out, err, 3, argv);
+    int code = node_cli_parse(home, &spec, c->prover.out, err, 3, argv);
     if (code == NODE_EXIT_OK)
         code = node_cli_load(home, err);
     if (code == NODE_EXIT_OK)
-        code = node_signer_key(home, err, &key);
-    if (code == NODE_EXIT_OK && node_config_text(&home->config, NODE_OPT_L1_KEYSTORE)[0] != '\0')
-        code = node_home_l1_key(home, err, &key);
-    if (code == NODE_EXIT_OK) {
-        out->owner = key.addr;
+        code = choose_owner(c, home, &out->owner);
+    if (code == NODE_EXIT_OK)
         code = l1_sign(c, home, registry, out);
-    }
     node_cli_free(home);
     free(home);
     return code;

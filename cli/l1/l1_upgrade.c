@@ -8,21 +8,32 @@ static int find_contracts(void *command, char out[NODE_PATH_BYTES])
     return l1_find_contracts(command, out);
 }
 
+static int check_one_time_choices(struct l1_command *c, const struct node_l1_choices *choices)
+{
+    const struct node_l1_deployment on = l1_deployment(c);
+    bool started = false;
+    const int code = c->choices.council == NULL && c->choices.inbox_rate == NULL
+                         ? NODE_EXIT_OK
+                         : node_l1_deploy_check(&on, false, &started);
+    return code == NODE_EXIT_OK && started
+               ? l1_check_choices(c, &(struct node_l1_plan_input){.choices = *choices}, true)
+               : code;
+}
+
 int l1_upgrade(struct l1_command *c)
 {
     struct l1_keys keys = {.encoded.len = 0};
     struct node_l1_choices choices;
     const struct plonk_key *wrap_key = NULL;
     int code = l1_genesis(c);
-    if (code == NODE_EXIT_OK && c->choices.admission != NULL && !c->upgrade)
-        code = node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_USAGE,
-                             "--admission goes with deploy only: an upgrade keeps joining open");
     if (code == NODE_EXIT_OK)
         code =
             node_l1_choices_read(&choices, &c->prover.cli, c->prover.err, &c->choices, &c->genesis);
     choices.gatekeeper = (struct td_addr){{0}};
     if (code == NODE_EXIT_OK)
         code = l1_open_to_sign(c);
+    if (code == NODE_EXIT_OK && !c->upgrade)
+        code = check_one_time_choices(c, &choices);
     if (code == NODE_EXIT_OK)
         code = l1_wrap_key(c, &choices, &wrap_key);
     if (code == NODE_EXIT_OK)

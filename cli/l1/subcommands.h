@@ -3,6 +3,7 @@
 
 #include "chain/genesis/genesis.h"
 #include "cli/deploy/choices.h"
+#include "cli/deploy/deploy.h"
 #include "cli/prover/subcommands.h"
 #include "cli/session/unsigned.h"
 #include "cli/verify/keys.h"
@@ -44,6 +45,13 @@ int l1_open(struct l1_command *c);
 /* The same, and then node_l1_await_fresh. */
 int l1_open_to_sign(struct l1_command *c);
 
+/* After l1_open. */
+static inline struct node_l1_deployment l1_deployment(const struct l1_command *c)
+{
+    return (struct node_l1_deployment){&c->prover.cli, c->prover.out, c->prover.err, c->rpc,
+                                       &c->genesis};
+}
+
 /* The folder of the compiled contracts.  With --source, or in a checkout whose committed artifacts
  * are stale, forge runs first, which takes minutes unless it has compiled these sources before. */
 int l1_find_contracts(struct l1_command *c, char out[NODE_PATH_BYTES]);
@@ -51,6 +59,10 @@ int l1_find_contracts(struct l1_command *c, char out[NODE_PATH_BYTES]);
 /* After l1_open: c->wrap_key if pairing proofs are chosen and possible; for hash proofs NULL. */
 int l1_wrap_key(struct l1_command *c, const struct node_l1_choices *choices,
                 const struct plonk_key **out);
+
+/* After l1_open: whether a started chain has what the given flags choose, as `in` holds it.  With
+ * `upgrades`, what an upgrade will bring is left out.  A development chain only gets a warning. */
+int l1_check_choices(struct l1_command *c, const struct node_l1_plan_input *in, bool upgrades);
 
 /* With the validator key of `home`. */
 int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_addr *registry,

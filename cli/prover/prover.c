@@ -566,47 +566,53 @@ struct command {
     const char *name;
     int (*run)(struct prover_command *c);
     uint16_t words_min, words_max;
+    const char *flags; /* beside the common ones */
     const char *words, *about;
 };
 
+#define COMMON_FLAGS 6u
+#define ONCHAIN "--onchain --verifier --l1 --sender"
+
 static const struct command COMMANDS[] = {
-    {"run", run, 1, 1, "INPUT [--elf IMAGE] [--out FILE] [--onchain --verifier ADDRESS …]",
+    {"run", run, 1, 1, "--out --wrap " ONCHAIN,
+     "INPUT [--elf IMAGE] [--out FILE] [--onchain --verifier ADDRESS …]",
      "prove what the guest program does with the bytes of INPUT, segment by segment.  --onchain:\n"
      "      INPUT is a block's witness, and this is `final` and `verify --onchain` in one"},
-    {"verify", verify, 1, 1,
+    {"verify", verify, 1, 1, ONCHAIN,
      "PROOF [--elf IMAGE] [--onchain --verifier ADDRESS [--l1 URL] [--sender FILE]]",
      "check PROOF and print the output that it shows"},
-    {"inspect", inspect, 1, 1, "PROOF", "what PROOF says of itself, unchecked"},
-    {"bench", prover_bench, 0, 2,
+    {"inspect", inspect, 1, 1, "", "PROOF", "what PROOF says of itself, unchecked"},
+    {"bench", prover_bench, 0, 2, "--out --repeat --gas-rate",
      "[WITNESS WITNESS | [INPUT] [--elf IMAGE]] [--device N] [--repeat N] [--gas-rate N] [--json]",
      "prove two runs (by default blocks of 40 transfers), their leaves and a join, or one run of\n"
      "      any program; show where the time goes, and how many cores a gas rate needs"},
-    {"check", prover_check, 0, NODE_CLI_WORDS_MAX,
+    {"check", prover_check, 0, NODE_CLI_WORDS_MAX, "--out --scale --limit",
      "[PART…] [--device N] [--scale X] [--limit TIME] [--out FILE] [--json]",
      "test and measure a GPU in a few minutes, and write a report.  The parts are card,\n"
      "      self-check, plain, proof, kernels, transfers, erc20, swaps, latency, profile and\n"
      "      network; and, only if it is named, sanitizer"},
-    {"final", prover_final, 1, 1, "WITNESS [--out FILE] [--wrap [--setup FILE]]",
+    {"final", prover_final, 1, 1, "--out --wrap " ONCHAIN,
+     "WITNESS [--out FILE] [--wrap [--setup FILE]]",
      "prove a witness for L1: its segments, their aggregation and the final proof"},
-    {"batch", batch, 1, NODE_CLI_WORDS_MAX, "WITNESS…",
+    {"batch", batch, 1, NODE_CLI_WORDS_MAX, "", "WITNESS…",
      "add the jobs for one proof for L1 of several runs, each of which begins where the one\n"
      "      before ended: `tandem exec block --each --witness` writes them"},
-    {"add", add, 1, 1, "INPUT [--elf IMAGE]", "add a job: the proof that `run` makes"},
-    {"work", work, 0, 0, "[--elf IMAGE] [--name NAME] [--lease TIME]",
+    {"add", add, 1, 1, "", "INPUT [--elf IMAGE]", "add a job: the proof that `run` makes"},
+    {"work", work, 0, 0, "--name --lease", "[--elf IMAGE] [--name NAME] [--lease TIME]",
      "be a worker for the jobs in HOME/data/jobs.db or at prover.queue, until told to stop"},
-    {"list", list, 0, 0, "", "the jobs, who works on them, and how long it will take"},
-    {"fleet", fleet, 1, 1, "status [--json] | serve [--ops.listen HOST:PORT]",
+    {"list", list, 0, 0, "", "", "the jobs, who works on them, and how long it will take"},
+    {"fleet", fleet, 1, 1, "", "status [--json] | serve [--ops.listen HOST:PORT]",
      "workers, jobs and throughput: shown once, or served to Prometheus"},
-    {"get", get, 1, 1, "JOB --out FILE [--elf IMAGE]",
+    {"get", get, 1, 1, "--out", "JOB --out FILE [--elf IMAGE]",
      "verify a finished job's proof and take it out"},
-    {"retry", retry, 1, 1, "JOB", "try a job again that failed"},
-    {"keys", keys, 0, 0, "[--elf IMAGE | --wrap | --setup FILE]",
+    {"retry", retry, 1, 1, "", "JOB", "try a job again that failed"},
+    {"keys", keys, 0, 0, "--out --wrap", "[--elf IMAGE | --wrap | --setup FILE]",
      "program identities, verifying keys and W, as L1 pins them; or the key of one image"},
-    {"contract", prover_contract, 0, 0, "--out FILE",
+    {"contract", prover_contract, 0, 0, "--out", "--out FILE",
      "the verifying key as the contract on L1 wants it"},
-    {"setup", prover_setup, 1, 2, "check [FILE] | make FILE",
+    {"setup", prover_setup, 1, 2, "--out", "check [FILE] | make FILE",
      "check the set-up of pairing proofs; or write the development one, for tests"},
-    {"security", prover_security, 0, 0, "",
+    {"security", prover_security, 0, 0, "", "",
      "bits that are proven of each parameter set, round by round"},
 };
 
@@ -646,31 +652,33 @@ static void print_usage(FILE *to)
 static int dispatch(struct prover_command *c, const struct command *command, int argc, char **argv)
 {
     char name[32], *usage = usage_of(command);
-    const struct node_cli_flag flags[] = {{.name = "--elf", .value = &c->elf_path},
-                                          {.name = "--guest", .value = &c->guest},
-                                          {.name = "--set", .value = &c->set_name},
-                                          {.name = "--threads", .value = &c->threads},
-                                          {.name = "--out", .value = &c->file},
-                                          {.name = "--l1", .value = &c->l1},
-                                          {.name = "--verifier", .value = &c->verifier},
-                                          {.name = "--sender", .value = &c->sender},
-                                          {.name = "--name", .value = &c->worker},
-                                          {.name = "--lease", .value = &c->lease},
-                                          {.name = "--onchain", .seen = &c->onchain},
-                                          {.name = "--wrap", .seen = &c->wrap},
-                                          {.name = "--setup", .value = &c->setup_name},
-                                          {.name = "--device", .value = &c->device},
-                                          {.name = "--repeat", .value = &c->repeat},
-                                          {.name = "--gas-rate", .value = &c->gas_rate},
-                                          {.name = "--scale", .value = &c->scale},
-                                          {.name = "--limit", .value = &c->limit}};
+    struct node_cli_flag flags[] = {{.name = "--elf", .value = &c->elf_path},
+                                    {.name = "--guest", .value = &c->guest},
+                                    {.name = "--set", .value = &c->set_name},
+                                    {.name = "--threads", .value = &c->threads},
+                                    {.name = "--setup", .value = &c->setup_name},
+                                    {.name = "--device", .value = &c->device},
+                                    {.name = "--out", .value = &c->file},
+                                    {.name = "--l1", .value = &c->l1},
+                                    {.name = "--verifier", .value = &c->verifier},
+                                    {.name = "--sender", .value = &c->sender},
+                                    {.name = "--name", .value = &c->worker},
+                                    {.name = "--lease", .value = &c->lease},
+                                    {.name = "--onchain", .seen = &c->onchain},
+                                    {.name = "--wrap", .seen = &c->wrap},
+                                    {.name = "--repeat", .value = &c->repeat},
+                                    {.name = "--gas-rate", .value = &c->gas_rate},
+                                    {.name = "--scale", .value = &c->scale},
+                                    {.name = "--limit", .value = &c->limit}};
     if (usage == NULL)
         return NODE_EXIT_INTERNAL;
     snprintf(name, sizeof name, "prover %s", command->name);
+    const size_t own = node_cli_select_flags(
+        flags + COMMON_FLAGS, sizeof flags / sizeof flags[0] - COMMON_FLAGS, command->flags);
     const struct node_cli_spec spec = {.command = name,
                                        .usage = usage,
                                        .flags = flags,
-                                       .flag_count = sizeof flags / sizeof flags[0],
+                                       .flag_count = COMMON_FLAGS + own,
                                        .words_min = command->words_min,
                                        .words_max = command->words_max};
     int code = node_cli_parse(&c->cli, &spec, c->out, c->err, argc, argv);
@@ -680,10 +688,6 @@ static int dispatch(struct prover_command *c, const struct command *command, int
         prv_set_named(c->set_name) == NULL)
         code = node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
                              "--set is B, S, F or O, not \"%.20s\"", c->set_name);
-    if (code == NODE_EXIT_OK && !c->cli.help && c->wrap && command->run != prover_final &&
-        command->run != run && command->run != keys)
-        code =
-            node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "--wrap goes with `final` and `keys`");
     if (code == NODE_EXIT_OK && !c->cli.help)
         code = configure(c);
     if (code == NODE_EXIT_OK && !c->cli.help)

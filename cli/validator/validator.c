@@ -9,6 +9,7 @@
 #include "cli/validator/validator_internal.h"
 #include "common/config/typed.h"
 #include "common/exit_codes.h"
+#include "home/argument.h"
 
 struct info {
     struct validator_command *v;
@@ -264,14 +265,8 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
                                  .flags = flags,
                                  .flag_count = 1,
                                  .words_max = COMMANDS[which].words_max};
-    for (size_t i = 1; i < sizeof flags / sizeof flags[0]; i++) {
-        const char *at = strstr(COMMANDS[which].flags, flags[i].name);
-        /* --send is also the beginning of --sender, which comes first. */
-        if (at != NULL && at[strlen(flags[i].name)] > ' ')
-            at = strstr(at + 1, flags[i].name);
-        if (at != NULL)
-            flags[spec.flag_count++] = flags[i];
-    }
+    spec.flag_count += node_cli_select_flags(flags + 1, sizeof flags / sizeof flags[0] - 1u,
+                                             COMMANDS[which].flags);
     v->l1.prover.out = out;
     v->l1.prover.err = err;
     int code = node_cli_parse(cli, &spec, out, err, argc, argv);

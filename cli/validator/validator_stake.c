@@ -269,6 +269,19 @@ static int check_home(struct validator_command *v)
                           "\"validator\" and a sign guard: see `tandem doctor`");
 }
 
+/* Who pays for a new key owns its stake.  A member's owner is past choosing. */
+static int check_owner(struct validator_command *v)
+{
+    const struct l1_command *c = &v->l1;
+    if (c->genesis.development || v->own.state == NODE_STAKE_ACTIVE ||
+        v->own.previous.state == NODE_STAKE_ACTIVE)
+        return NODE_EXIT_OK;
+    const bool is_named = c->sender != NULL || c->cold.file != NULL;
+    return node_home_check_owner(
+        &c->prover.cli, c->prover.err, &v->key.addr, is_named ? &v->account : &(struct td_addr){},
+        "Pay from an account whose key is kept elsewhere: --sender FILE, or " L1_UNSIGNED_USAGE);
+}
+
 /* Points v->stakes and v->own at --registry.  Stake goes only to a contract that is known. */
 static int use_successor(struct validator_command *v, bool *waiting)
 {
@@ -374,6 +387,8 @@ int validator_join(struct validator_command *v)
         code = check_home(v);
     if (code == NODE_EXIT_OK)
         code = begin(v);
+    if (code == NODE_EXIT_OK)
+        code = check_owner(v);
     if (code == NODE_EXIT_OK && v->l1.registry != NULL)
         code = use_successor(v, &waiting);
     if (code == NODE_EXIT_OK && v->l1.registry == NULL && !v->at_once)

@@ -7,6 +7,7 @@
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
 #include "executor/statement.h"
+#include "l1/calls/events.h"
 #include "l1/deploy/release.h"
 #include "settlement/client/inspect.h"
 
@@ -216,25 +217,70 @@ static const char *obstacle(const struct node_l1_plan_input *in, uint64_t now_s)
     return NULL;
 }
 
-/* Anybody can add requests, so their count may overstate the deposits, but never repeats one. */
-static enum td_error ask_stage(const struct node_l1_at *at, const struct node_l1_plan_input *in,
-                               enum node_l1_chain_stage *out)
-{
-    struct abi_chain_origin_result origin = {.deposit_count = 0};
-    uint64_t epochs = 0;
-    enum td_error err = node_l1_view(at, &in->genesis->contract, abi_chain_epochs(&epochs));
-    if (err == TD_OK && epochs > 0)
-        err = node_l1_view(at, &in->genesis->contract, abi_chain_origin(&origin));
-    *out = epochs == 0                                 ? NODE_L1_CREATED
-           : origin.deposit_count < in->deposits.count ? NODE_L1_STARTED
-                                                       : NODE_L1_FUNDED;
-    return err == TD_OK ? TD_OK : TD_E_IO;
-}
-
 static enum td_error explain(char text[NODE_L1_PLAN_TEXT_BYTES], enum td_error err, const char *why)
 {
     snprintf(text, NODE_L1_PLAN_TEXT_BYTES, "%s", why);
     return err;
+}
+
+/* The creator's requests, compared with the deposits that it asks for now. */
+struct deposit_search {
+    struct node_l1_search search; /* first */
+    const struct node_l1_plan_input *in;
+    uint64_t unseen; /* of everybody's requests */
+    uint32_t own;
+    bool found[NODE_L1_DEPOSITS_MAX];
+};
+
+static enum td_error on_request(struct node_l1_search *search, const struct l1_log *log)
+{
+    struct deposit_search *s = (struct deposit_search *)search;
+    const struct node_l1_deposits *d = &s->in->deposits;
+    struct abi_chain_requested_event e;
+    if (!abi_chain_requested_event(&e, log))
+        return TD_OK;
+    search->done = --s->unseen == 0;
+    if (!td_addr_eq(&e.sender, &s->in->account))
+        return TD_OK;
+    s->own++;
+    for (uint32_t i = 0; i < d->count; i++)
+        if (!s->found[i] && td_addr_eq(&e.to, &d->accounts[i]) &&
+            td_wei_cmp(&e.value, &d->amount) == 0) {
+            s->found[i] = true;
+            break;
+        }
+    return TD_OK;
+}
+
+/* The earlier run may have had another home, so only L1 knows what it has paid.  A local network
+ * asks at every start, and its L1 need not have old events: there the requests' count suffices. */
+static enum td_error ask_deposits(const struct node_l1_at *at, struct node_l1_plan_input *in,
+                                  char text[NODE_L1_PLAN_TEXT_BYTES])
+{
+    static const struct l1_abi_entry *const EVENTS[] = {&ABI_CHAIN_REQUESTED_EVENT, NULL};
+    const struct td_addr *chain = &in->genesis->contract;
+    struct node_l1_deposits *d = &in->deposits;
+    struct abi_chain_origin_result origin;
+    char account[TD_ADDR_TEXT_BYTES];
+    if (node_l1_view(at, chain, abi_chain_origin(&origin)) != TD_OK)
+        return TD_E_IO;
+    d->made = in->genesis->development && origin.deposit_count >= d->count ? d->count : 0;
+    if (d->made == d->count || origin.deposit_count == 0)
+        return TD_OK;
+    struct deposit_search s = {.search = {.on_event = on_request, .events = EVENTS},
+                               .in = in,
+                               .unseen = origin.deposit_count};
+    if (node_l1_search_back(at, chain, &s.search) != TD_OK)
+        return TD_E_IO;
+    while (d->made < d->count && s.found[d->made])
+        d->made++;
+    if (d->made == d->count || (s.search.done && s.own == d->made))
+        return TD_OK;
+    td_addr_print(account, &d->accounts[d->made]);
+    snprintf(text, NODE_L1_PLAN_TEXT_BYTES, "the deposit for %s was not found, and %s", account,
+             s.search.done ? "the creator has made others\nIf it is wanted: tandem bridge deposit"
+                           : "the endpoint lacks some of the chain's events");
+    return TD_E_RANGE;
 }
 
 static enum td_error find_present(const struct node_l1_at *at, struct td_addr *factory)
@@ -342,8 +388,11 @@ enum td_error node_l1_factory_ask(struct node_l1_addresses *out, enum node_l1_ch
     if (err != TD_OK && !in->factory_lacks_capacity)
         return TD_E_IO;
     if (!td_addr_is_zero(&a.enrolled)) {
-        err = ask_stage(&at, in, stage);
-        return err == TD_OK && *stage == NODE_L1_CREATED ? check_registry(&at, out, in, text) : err;
+        uint64_t epochs = 0;
+        if (node_l1_view(&at, &in->genesis->contract, abi_chain_epochs(&epochs)) != TD_OK)
+            return TD_E_IO;
+        *stage = epochs == 0 ? NODE_L1_CREATED : NODE_L1_STARTED;
+        return epochs == 0 ? check_registry(&at, out, in, text) : ask_deposits(&at, in, text);
     }
     return td_addr_eq(&a.hub_owner, &in->genesis->factory)
                ? TD_OK

@@ -55,9 +55,9 @@ TD_MUST_CHECK enum td_error node_l1_factory_ask_draft(struct l1_rpc *rpc,
                                                       char text[NODE_L1_PLAN_TEXT_BYTES]);
 
 /* Ask L1 whether in->genesis can be created in its factory, before anything is spent.  Fills what
- * node_l1_plan_chain needs, in->factory_lacks_capacity included.  TD_E_RANGE: it cannot;
- * TD_E_NOTFOUND: not yet, for lack of a factory that owns the message hub; `text` then says why and
- * what to do. TD_E_IO: l1_rpc_why. */
+ * node_l1_plan_chain needs, in->factory_lacks_capacity and in->deposits.made included.  TD_E_RANGE:
+ * it cannot; TD_E_NOTFOUND: not yet, for lack of a factory that owns the message hub; `text` then
+ * says why and what to do. TD_E_IO: l1_rpc_why. */
 TD_MUST_CHECK enum td_error node_l1_factory_ask(struct node_l1_addresses *out,
                                                 enum node_l1_chain_stage *stage, struct l1_rpc *rpc,
                                                 struct node_l1_plan_input *in,

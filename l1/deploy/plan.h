@@ -84,11 +84,12 @@ struct node_l1_candidates {
 struct node_l1_deposits {
     struct td_wei amount; /* below 2^128 */
     uint32_t count;
+    uint32_t made; /* L1 has those of the first so many accounts */
     struct td_addr accounts[NODE_L1_DEPOSITS_MAX];
 };
 
 /* How far a factory's chain is on L1. */
-enum node_l1_chain_stage { NODE_L1_ABSENT, NODE_L1_CREATED, NODE_L1_STARTED, NODE_L1_FUNDED };
+enum node_l1_chain_stage { NODE_L1_ABSENT, NODE_L1_CREATED, NODE_L1_STARTED };
 
 struct node_l1_plan_input {
     struct td_addr account;  /* that pays */

@@ -193,7 +193,7 @@ static void add_deposits(struct plan_maker *m)
     const uint64_t fee = 2u * DEPOSIT_GAS * exec_u256_u64_or_max(&m->in->genesis->base_fee);
     struct l1_call call = {.to = m->p->at.chain, .needs_reserve = true};
     TD_ASSERT(td_wei_mul_u64(&call.value, &d->amount, 1, fee) == TD_OK);
-    for (uint32_t i = 0; i < d->count; i++) {
+    for (uint32_t i = d->made; i < d->count; i++) {
         char name[32];
         snprintf(name, sizeof name, "deposit %u", (unsigned)i);
         plan_begin(m);
@@ -216,7 +216,7 @@ enum td_error node_l1_plan_chain(struct node_l1_plan *out, const struct node_l1_
         add_creation(&m);
     if (stage < NODE_L1_STARTED)
         plan_add_chain(&m);
-    if (stage == NODE_L1_STARTED || (stage < NODE_L1_STARTED && in->registrations != NULL))
+    if (stage == NODE_L1_STARTED || in->registrations != NULL)
         add_deposits(&m);
     return plan_finish(&m);
 }

@@ -304,6 +304,29 @@ static int run(struct fault_command *c)
     return wrong(c, "no such fault");
 }
 
+/* Returns a flag that was given, and that this kind of fault would ignore; or NULL. */
+static const char *stray_flag(const char *kind, const struct node_cli_flag *flags, size_t count)
+{
+    static const struct {
+        const char *kind, *flags;
+    } OWN[] = {{"kill", "--at-failpoint"},
+               {"partition", "--oneway --delay --jitter --loss --rate --flap"},
+               {"link", "--delay --jitter --loss --rate --flap"},
+               {"clock", "--skew"},
+               {"power", "--call --file --nth"},
+               {"io", "--call --file --nth"},
+               {"busy", "--delay"},
+               {"rpc", "--for"},
+               {"clear", "--all"}};
+    const char *own = "";
+    for (size_t i = 0; i < sizeof OWN / sizeof OWN[0]; i++)
+        own = strcmp(kind, OWN[i].kind) == 0 ? OWN[i].flags : own;
+    for (const struct node_cli_flag *f = flags; f < flags + count; f++)
+        if ((f->value != NULL ? *f->value != NULL : *f->seen) && strstr(own, f->name) == NULL)
+            return f->name;
+    return NULL;
+}
+
 int testnet_fault(FILE *out, FILE *err, int argc, char **argv)
 {
     struct fault_command *c = calloc(1, sizeof *c);
@@ -326,6 +349,13 @@ int testnet_fault(FILE *out, FILE *err, int argc, char **argv)
     c->out = out;
     c->err = err;
     int code = node_cli_parse(&c->cli, &spec, out, err, argc, argv);
+    const char *stray =
+        code != NODE_EXIT_OK || c->cli.help
+            ? NULL
+            : stray_flag(c->cli.words[0], flags + 1, spec.flag_count - 1u); /* all take --dir */
+    if (stray != NULL)
+        code = node_cli_fail(&c->cli, err, NODE_EXIT_USAGE, "%.20s takes no %s", c->cli.words[0],
+                             stray);
     if (code == NODE_EXIT_OK && !c->cli.help)
         code = run(c);
     free(c);

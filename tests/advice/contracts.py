@@ -138,7 +138,8 @@ class Contracts(Walk):
         flag = self.quote(self.type("tandem l1 verify"), "--tee.quotes FILE", FILE=QUOTE)
         self.assertNotIn("no certificate", self.type("tandem l1 verify " + flag))
 
-    @follows("Name one with --council", "Name one with --admission", "accept that with --provisional")
+    @follows("Name one with --council", "Name one with --admission", "accept that with --provisional",
+             "In place of the home, name the file")
     def test_the_risks_of_a_production_chain(self):
         net = unpack_network(self.folder)
         self.l1 = self.enterContext(Anvil(*ETHEREUM))
@@ -146,6 +147,12 @@ class Contracts(Walk):
         self.write(".tandem/genesis.json", json.dumps(self.read(".tandem/genesis.json") | {"development": False,
                                                                                            "alloc": {}}))
         deploy = f"tandem l1 deploy testnet/n? --sender testnet/l1/deployer --governor {BOB} --l1 {self.l1} --dry-run"
+        register = self.quote(self.type(deploy, 64), "tandem l1 register")
+        registry = re.search(r"registry +(0x\w+)", self.type("tandem l1 account --sender testnet/l1/deployer"))[1]
+        for i in range(4):
+            self.type(f"{register} --home testnet/n{i} --genesis .tandem/genesis.json --registry {registry} "
+                      f"--owner {BOB} > line{i}")
+        deploy = deploy.replace("testnet/n?", "line?")
         said = self.type(deploy)
         values = {"LIST": ",".join(f"0x{256 + member:040x}" for member in range(12)), "ADDR": BOB}
         for flags in (("--council LIST", "--admission ADDR"), ("--no-council", "--open")):

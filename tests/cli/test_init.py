@@ -132,8 +132,12 @@ class Init(Case):
         made = self.register("v", "--owner", BOB)
         for hot in made["validator"], made["l1Account"]:
             self.assertExit(64, "init", "--home", "v", "--validator", "--genesis", "genesis.json", "--owner", hot,
-                            says="no key of this home")
+                            says="may own the stake")
         self.assertEqual(self.read("v/registration.json")["owner"], BOB)
+        register = ["l1", "register", "--home", "v", "--genesis", "genesis.json", "--registry", ALICE, "--owner"]
+        for hot in made["validator"], made["l1Account"]:
+            self.assertExit(64, *register, hot, says="may own the stake")
+        self.assertExit(0, *register, BOB)
 
     def test_an_l1_account_is_encrypted_only_with_a_password_that_opens_the_validator_key(self):
         right, wrong = self.write("right", "secret\n"), self.write("wrong", "secert\n")
@@ -259,6 +263,14 @@ class Typed(Case):
                         ["l1", "deploy", "--governor", BOB, "--stake-unit"]):
             self.assertExit(64, *command, "1.5", says="no unit")
             self.assertNotEqual(self.assertExit(78, *command, "1.5ether").stderr, "")
+
+    def test_a_flag_of_another_subcommand_is_refused(self):
+        for *words, flag in (("l1", "upgrade", "--governor"), ("l1", "upgrade", "--admission"),
+                             ("l1", "deploy", "--owner"), ("l1", "deploy", "--wait"), ("l1", "verify", "--council"),
+                             ("l1", "register", "--sender"), ("l1", "status", "--fund"), ("l1", "account", "--l1"),
+                             ("prover", "get", "1", "--verifier"), ("prover", "add", "input", "--out")):
+            self.assertExit(64, *words, flag, BOB, says=f'unknown option "{flag}"')
+        self.assertExit(64, "testnet", "fault", "pause", "n1", "--for", "10s", says="pause takes no --for")
 
 
 class Settle(Case):

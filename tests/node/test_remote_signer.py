@@ -81,7 +81,8 @@ class Home:
 class Line:
     """Forwards TCP connections to `target`. While it `is_cut`, it keeps them open and passes nothing."""
 
-    def __init__(self, target):
+    def __init__(self, target, bytes_per_s=None):
+        self.bytes_per_s = bytes_per_s
         self.listener, self.target, self.is_cut = socket.create_server(("127.0.0.1", 0)), target.split(":"), False
         self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
         threading.Thread(target=self.serve, daemon=True).start()
@@ -95,7 +96,9 @@ class Line:
 
     def copy(self, source, sink):
         with contextlib.suppress(OSError), source:
-            while data := source.recv(65536):
+            while data := source.recv(self.bytes_per_s or 65536):
+                if self.bytes_per_s:
+                    time.sleep(len(data) / self.bytes_per_s)
                 while self.is_cut:
                     time.sleep(0.2)
                 sink.sendall(data)
@@ -152,16 +155,21 @@ class RemoteSigner(unittest.TestCase):
         signer.stop()
         self.assertIsNotNone(json.loads(signer.run(0, "guard", "show", "--json"))["vote"])
 
-    def test_a_node_without_peers_yields_to_its_standby(self):
-        (self.folder / "g.json").write_text(json.dumps(TWO | {"blockIntervalMs": 1000}))
-        signer, other = Home(self, "signer2", key=1), Home(self, "other", key=2)
-        nodes = [Home(self, "first"), Home(self, "second")]
+    def share_a_signer(self, genesis):
+        """Two nodes that may yield, and whose signer runs."""
+        (self.folder / "g.json").write_text(json.dumps(genesis))
+        signer, nodes = Home(self, "signer2", key=1), [Home(self, "first"), Home(self, "second")]
         signer.options |= {"signer.listen": free_address(), "signer.nodes": ",".join(node.id for node in nodes)}
+        for node in nodes:
+            node.options |= {"signer.remote": f"{signer.id}@{signer.options['signer.listen']}", "signer.yield": "true"}
+        signer.start("signer")
+        return nodes
+
+    def test_a_node_without_peers_yields_to_its_standby(self):
+        nodes, other = self.share_a_signer(TWO | {"blockIntervalMs": 1000}), Home(self, "other", key=2)
         lines = [Line(other.options["p2p.listen"]) for _ in nodes]
         for node, line in zip(nodes, lines):
-            node.options |= {"signer.remote": f"{signer.id}@{signer.options['signer.listen']}", "signer.yield": "true",
-                             "p2p.peers": f"{other.id}@{line.address}"}
-        signer.start("signer")
+            node.options["p2p.peers"] = f"{other.id}@{line.address}"
         for node in other, *nodes:
             node.options["p2p.external_address"] = free_address()  # nobody listens, so only the lines connect them
             node.start()
@@ -185,6 +193,32 @@ class RemoteSigner(unittest.TestCase):
             other.grow()
         self.assertIn("\ntandem_equivocations_seen_total 0\n", other.page("/metrics"))
         print(f"in {YIELDS} losses of all peers, the second block came after at most {max(waits):.1f} s")
+
+    def check_the_first_yields(self, hindered, standby):
+        hindered.start()
+        until("it has the key", lambda: "remote signer attached" in hindered.log())
+        standby.start()
+        until("the standby has it", lambda: "remote signer attached" in standby.log())
+        self.assertIn("lags, and yields to a standby", hindered.log())
+
+    def test_a_node_that_the_start_check_holds_yields_to_its_standby(self):
+        """The key alone is a quorum, so the node lacks no peers."""
+        held, standby = self.share_a_signer(GENESIS)
+        held.options["sequencer.followers"] = self.node.id  # which never runs
+        self.check_the_first_yields(held, standby)
+        standby.grow()
+
+    def test_a_node_that_lags_yields_to_its_standby(self):
+        """It keeps hearing from a peer that is a quorum alone, but more slowly than that one makes blocks."""
+        lagging, standby = self.share_a_signer(TWO | {"validators": [SECOND | {"stake": 9}, *GENESIS["validators"]]})
+        other = Home(self, "other", key=2)
+        line = Line(other.options["p2p.listen"], bytes_per_s=1000)
+        lagging.options["p2p.peers"] = f"{other.id}@{line.address}"
+        for node in other, lagging:
+            node.options["p2p.external_address"] = free_address()
+        other.start()
+        until("a lead", lambda: other.head() > 40)
+        self.check_the_first_yields(lagging, standby)
 
     def test_commands_on_a_home_without_the_key(self):
         signer, node = self.signer, self.node

@@ -48,6 +48,7 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.net = unpack_network(self.enterContext(scratch()))
         self.homes = [self.net / f"n{i}" for i in range(4)]
+        self.validators = self.homes
         self.genesis = json.loads((self.homes[0] / "genesis.json").read_text())
         self.chain, self.chain_id = self.genesis["l1"]["contract"], self.genesis["chainId"]
 
@@ -72,7 +73,17 @@ class Case(unittest.TestCase):
 
     def deploy(self, *more, contracts=CONTRACTS, code=0):
         return self.tandem("l1", "deploy", "--contracts", contracts, "--sender", self.net / "l1/deployer",
-                           "--fund", 10 * ETHER, *more, *self.homes, code=code)
+                           "--fund", 10 * ETHER, *more, *self.validators, code=code)
+
+    def make_production(self, **changes):
+        """The homes' keys may not own such a chain's stake, so files of `l1 register` take the homes' place."""
+        file = self.homes[0] / "genesis.json"
+        file.write_text(json.dumps(self.genesis | {"development": False, "alloc": {}} | changes))
+        registry = re.search(r"registry +(0x\w+)", self.tandem("l1", "account", "--sender", self.net / "l1/deployer"))
+        self.validators = [home / "registered" for home in self.homes]
+        for line in self.validators:
+            line.write_text(self.tandem("l1", "register", "--genesis", file, "--registry", registry[1], "--owner",
+                                        STRANGER, home=line.parent))
 
     def upgrade(self, *more):
         return self.tandem("l1", "upgrade", "--contracts", CONTRACTS, "--sender", self.net / "l1/deployer", "--json",
@@ -412,7 +423,7 @@ class NewChain(Case):
 
     def test_a_production_chain(self):
         self.start_l1()
-        (self.homes[0] / "genesis.json").write_text(json.dumps({**self.genesis, "development": False, "alloc": {}}))
+        self.make_production()
         self.assertIn("development chains only", self.deploy("--council", "development", code=64))
         for flags, code, why in (([], 64, "--provisional"), (["--provisional"], 66, "SHA-256 1cc62978"),
                                  (["--provisional", "--setup", "development"], 78, "development chains only")):
@@ -444,7 +455,7 @@ class NewChain(Case):
         if not SAFE.exists():
             self.skipTest("Safe's contracts are not installed (make npm-dapps)")
         self.start_l1()
-        (self.homes[0] / "genesis.json").write_text(json.dumps({**self.genesis, "development": False, "alloc": {}}))
+        self.make_production()
         safe = Safe(self.l1, [f"0x{0x5afe0 + owner:040x}" for owner in range(3)], 2)
         self.assertNotIn("plain key", self.deploy("--governor", safe.address, "--no-council", "--open"))
         self.expect(self.verify("--governor", safe.address), "capacity: capacity undeclared")
@@ -464,15 +475,65 @@ class NewChain(Case):
 
     def test_a_production_chain_with_a_gatekeeper_refills_in_three_days(self):
         self.start_l1()
-        (self.homes[0] / "genesis.json").write_text(json.dumps({**self.genesis, "development": False, "alloc": {}}))
-        self.assertIn("allowance refill 3 d",
-                      self.deploy("--governor", STRANGER, "--admission", STRANGER, "--no-council"))
+        self.make_production()
+        chosen = ["--governor", STRANGER, "--admission", STRANGER, "--no-council"]
+        self.assertIn("may own the stake", self.deploy(*chosen, self.homes[1], code=64))
+        self.assertIn("allowance refill 3 d", self.deploy(*chosen))
         self.verify()
         self.assertEqual(self.read(self.at["registry"], "refillTime()"), 3 * 86400)
+        for check in (self.check_a_rerun_with_other_choices, self.check_a_newcomers_owner,
+                      self.check_a_factorys_production_chains):
+            with self.subTest(check.__name__):
+                check()
+
+    def check_a_rerun_with_other_choices(self):
+        self.assertIn("on L1 already", self.deploy("--governor", STRANGER, "--admission", STRANGER, "--no-council",
+                                                   "--stake-unit", "1ether", "--governance", "stage1", "--back"))
+        council = "--council", ",".join(f"0x{i + 256:040x}" for i in range(12))
+        for flags in (("--governor", CREATOR), council, ("--admission", CREATOR), ("--open",),
+                      ("--stake-unit", "2ether"), ("--inbox-rate", 1), ("--governance", "stage2")):
+            self.assertIn(f"not as {flags[0]} asks", self.deploy(*flags, code=1))
+        self.assertIn("not as --council asks", self.tandem("l1", "upgrade", *council, code=1))
+
+    def check_a_newcomers_owner(self):
+        home, join = self.net / "newcomer", ["validator", "join", "--stake", "1ether"]
+        made = run(TANDEM, "init", "--validator", "--light", "--genesis", self.homes[0] / "genesis.json", "--home",
+                   home, "--json").json()
+        unsigned = ["--unsigned", self.net / "calls.json", "--from"]
+        for payer in [], ["--sender", home / "l1/key.json"], [*unsigned, made["validator"]]:
+            self.assertIn("may own the stake", self.tandem(*join, *payer, home=home, code=64))
+        self.assertIn("NotAdmitted", self.tandem(*join, *unsigned, STRANGER, home=home, code=1))
+
+    def found_in_production(self, profile, chain_id, validators):
+        """The words of `chain create`, with the validators' homes."""
+        file, homes = self.net / f"{profile}.json", [self.net / f"{profile}{i}" for i in range(validators)]
+        sender = ["--genesis", file, "--sender", secret(self.net / "creator", CREATOR_KEY)]
+        run(TANDEM, "genesis", "new", "--profile", profile, "--name", profile, "--chain-id", chain_id, "--fee-vault",
+            STRANGER, "--l1", self.url, "--factory", self.at["factory"], *sender)
+        for home in homes:
+            run(TANDEM, "init", "--validator", "--light", "--home", home, "--owner", STRANGER, *sender[:2])
+        run(TANDEM, "genesis", "add-validator", *(home / "registration.json" for home in homes), *sender[:2])
+        return ["chain", "create", *sender, *homes]
+
+    def check_a_factorys_production_chains(self):
+        self.assertIn("without a gatekeeper", self.tandem(*self.found_in_production("production", 78, 4), code=64))
+        create = self.found_in_production("single", 77, 1)
+        self.assertIn("would own the registry", self.tandem(*create, code=64))
+        self.assertEqual(self.l1.nonce(CREATOR), 0)
+        create += ["--admission", STRANGER, "--deposit", "3ether", "--for"]
+        self.tandem(*create, STRANGER)
+        info = json.loads(create[3].read_text())
+        registry = self.l1.address(info["l1"]["contract"], "registry()")
+        owner = self.l1.address(registry, "validatorOf(address)", info["validators"][0]["address"])
+        self.assertEqual(owner.lower(), STRANGER)
+        for home in 1, 2:
+            self.tandem(*create, f"{STRANGER},{DEPLOYER}", home=home)
+        self.assertIn("the creator has made others", self.tandem(*create, CREATOR, code=78))
+        self.assertEqual(self.read(self.at["bridge"], "balance(uint64,address)", 77, 0), 6 * ETHER)
 
     def test_a_terminal_is_asked_about_council_and_gatekeeper(self):
         self.start_l1()
-        (self.homes[0] / "genesis.json").write_text(json.dumps({**self.genesis, "development": False, "alloc": {}}))
+        self.make_production()
         self.assertIn("--open goes neither", self.deploy("--open", "--admission", STRANGER, code=64))
         self.assertNotIn("without a", self.deploy("--governor", STRANGER, "--no-council", "--open", "--dry-run"))
         for accepted, missing in ("--open", "without a council"), ("--no-council", "without a gatekeeper"):
@@ -483,7 +544,7 @@ class NewChain(Case):
         for answer, code in ((b"no\n", 1), (b"yes\n", 0)):
             self.assertEqual(self.l1.nonce(DEPLOYER), 0)
             os.write(keyboard, answer)
-            run(TANDEM, "l1", "deploy", "--sender", self.net / "l1/deployer", "--governor", STRANGER, *self.homes,
+            run(TANDEM, "l1", "deploy", "--sender", self.net / "l1/deployer", "--governor", STRANGER, *self.validators,
                 "--home", self.homes[0], "--l1", self.url, "--l1.confirmations", "latest", stdin=terminal,
                 stderr=terminal, code=code, timeout=PATIENCE_S)
 
@@ -491,7 +552,7 @@ class NewChain(Case):
         self.start_l1()
         self.at = {}
         chain = self.found("own", "provingCapacity=2000000")
-        self.assertIn("with upgrade only", self.tandem("l1", "deploy", *chain, "--capacity", 2_000_000, code=64))
+        self.assertIn("unknown option", self.tandem("l1", "deploy", *chain, "--capacity", 2_000_000, code=64))
         self.l1("anvil_setBalance", CREATOR, hex(2 * GENESIS_ETHER))
         self.assertIn("stage1 or stage2", self.tandem("l1", "deploy", *chain, "--governance", 2, code=64))
         self.tandem("l1", "deploy", *chain, "--back", "--governance", "stage2")
@@ -588,9 +649,8 @@ class NewChain(Case):
     def test_the_manual_has_the_cost_of_an_idle_day(self):
         self.start_l1()
         for seconds in (600, 3600):
-            genesis = self.genesis | {"development": False, "alloc": {}, "epochLength": 3600, "blockIntervalMs": 1000,
-                                      "batch": self.genesis["batch"] | {"blocksMax": seconds, "msMax": 1000 * seconds}}
-            (self.homes[0] / "genesis.json").write_text(json.dumps(genesis))
+            self.make_production(epochLength=3600, blockIntervalMs=1000,
+                                 batch=self.genesis["batch"] | {"blocksMax": seconds, "msMax": 1000 * seconds})
             gas = self.deploy("--dry-run", "--json", "--governor", STRANGER)["idleDayGas"]
             row = [f"{gas['hash'][how] / 1e9:.3f} / {gas['pairing'][how] / 1e9:.3f}" for how in ("usual", "least")]
             self.assertIn(" | ".join(row), (ROOT / "docs/use/fees.md").read_text())
