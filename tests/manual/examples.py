@@ -211,6 +211,7 @@ class Examples(Reader):
     def test_lost_key(self):
         self.up("--profile single --spare 1")
         self.keystore("owner.json")
+        self.write("staker.json", self.net.governor.key)
         old, new = (self.json("validator", "info", "--home", self.net.home(node))["address"] for node in (0, 1))
         self.env |= {"OLD": old, "NEW": new, "TANDEM_HOME": self.net.home(1)}
         self.follow("operate/sequencer.md#Replace a lost key")
