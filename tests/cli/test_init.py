@@ -141,6 +141,7 @@ class Init(Case):
             self.assertExit(64, "init", "--home", "v", "--validator", "--genesis", "genesis.json", "--owner", hot,
                             says="may own the stake")
         self.assertEqual(self.read("v/registration.json")["owner"], BOB)
+        self.assertExit(0, "genesis", "add-validator", "v/registration.json")
         register = ["l1", "register", "--home", "v", "--genesis", "genesis.json", "--registry", ALICE, "--owner"]
         for hot in made["validator"], made["l1Account"]:
             self.assertExit(64, *register, hot, says="may own the stake")
