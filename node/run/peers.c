@@ -111,12 +111,12 @@ int run_peers_fill(struct p2p_net_options *net, struct run_peers *room,
     p2p_noise_public(self, o->transport);
     snprintf(room->book, sizeof room->book, "%.*s" BOOK_NAME,
              slash == NULL ? 0 : (int)(slash + 1 - o->database_path), o->database_path);
-    *net = (struct p2p_net_options){
-        .peers = room->peers,
-        .seeds = room->seeds,
-        .book_path = room->book,
-        .max_peers = (uint32_t)max_peers,
-        .handshake_ns = node_config_number(c, NODE_OPT_P2P_HANDSHAKE_TIMEOUT)};
+    *net = (struct p2p_net_options){.peers = room->peers,
+                                    .seeds = room->seeds,
+                                    .book_path = room->book,
+                                    .max_peers = (uint32_t)max_peers,
+                                    .handshake_ns =
+                                        node_config_number(c, NODE_OPT_P2P_HANDSHAKE_TIMEOUT)};
     memcpy(net->static_secret, o->transport, sizeof net->static_secret);
     if (!read_list(c, NODE_OPT_P2P_PEERS, self, room->peers, &net->peer_count, err) ||
         !read_list(c, NODE_OPT_P2P_SEEDS, self, room->seeds, &net->seed_count, err))
