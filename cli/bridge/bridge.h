@@ -40,9 +40,12 @@ struct node_bridge_options {
     const char *token, *to, *value, *data, *gas_limit, *max_fee;
     const char *chain, *message, *valid_for, *destination_rpc;
     const char *filler, *fee;
-    bool force, fast;
+    bool force, fast, trust_recipient;
     bool token_is_mirror; /* never typed: node_bridge_run sets it, and `token` to the mirror */
 };
+
+/* Fails if ether that any session pays to `to` on L1 would be lost. */
+bool bridge_check_recipient_on_l1(struct l1_session *s, const struct td_addr *to);
 
 /* `cli` is loaded.  Returns an exit code (common/exit_codes.h), whose reason is on `err`. */
 int node_bridge_run(enum node_bridge_command command, const struct node_bridge_options *options,

@@ -64,6 +64,10 @@ bool bridge_read_head(struct l1_session *s, struct l1_rpc *rpc, struct l1_head *
 /* Reads an account's newest code; *len is SIZE_MAX if it is longer than `cap`. */
 bool bridge_read_code(struct l1_session *s, struct l1_rpc *rpc, const struct td_addr *contract,
                       uint8_t *out, size_t cap, size_t *len);
+/* Runs a call, of at most an order's fill, as if `from` had its ether.  `why` is "" if it passes.
+ */
+bool bridge_try_ether(struct l1_session *s, struct l1_rpc *rpc, const struct td_addr *from,
+                      const struct l1_call *call, char why[SESSION_LINE_BYTES]);
 /* Reads L1's chain id. */
 bool bridge_l1_chain_id(struct l1_session *s, uint64_t *out);
 /* Computes the address of Advance or Lockbox, which is zero for a chain without a bridge. */
@@ -98,9 +102,8 @@ struct bridge_order {
     struct td_addr advance;
 };
 
-/* Fails for flags that do not fit --fast or its absence.  `takes_max_fee` says that the command has
- * another use for --max-fee. */
-bool bridge_fast_options(struct l1_session *s, bool takes_max_fee);
+/* Fails for flags that do not fit --fast and --force, or their absence. */
+bool bridge_fast_options(struct l1_session *s);
 /* Sets the fee of an order that has its chains, token and amount, from --fee or the best offer. */
 bool bridge_order_fee(struct l1_session *s, const struct bridge_asset *asset,
                       struct abi_order *order);
@@ -131,8 +134,20 @@ enum bridge_recipient { BRIDGE_CALLEE, BRIDGE_ON_L1, BRIDGE_ON_L2, BRIDGE_OF_DEP
 
 /* --to, if it is given, as a recipient of that kind. */
 bool bridge_check_recipient(struct l1_session *s, enum bridge_recipient kind);
-/* Fails if `to` is a twin, for a command that learns its token late; zero stands for ether. */
-bool bridge_check_twin(struct l1_session *s, const struct td_addr *token, const struct td_addr *to);
+/* `to` on another chain, by its contract on L1 and its node, which may be NULL. */
+bool bridge_check_recipient_there(struct l1_session *s, const struct td_addr *chain,
+                                  struct l1_rpc *node, const struct td_addr *to);
+/* Fails if `to` is a twin or the token itself, for a command that learns its token late; zero
+ * stands for ether. */
+bool bridge_check_asset(struct l1_session *s, const struct td_addr *token,
+                        const struct td_addr *to);
+/* Unless --trust-recipient is given, ends the command if `to` is a contract at `source` and none
+ * `there`; either may be NULL for lack of a node.  With `ether`, also if it is a contract there
+ * that refuses so much from the bridge. */
+bool bridge_check_contract(struct l1_session *s, struct l1_rpc *source, struct l1_rpc *there,
+                           const struct td_addr *to, const struct td_wei *ether);
+/* s->l2 if it answers now, else NULL. */
+struct l1_rpc *bridge_node_if_any(struct l1_session *s);
 /* Fails if the transfer with this payload pays a twin, Advance or Lockbox; see loss.h. */
 bool bridge_check_delivery(struct l1_session *s, const struct td_addr *l2_bridge,
                            struct td_bytes payload, const struct td_addr *redirect);

@@ -69,7 +69,7 @@ static bool describe(struct l1_session *s, struct claim *c, const json_t *answer
         session_put_number(c->report, "request", c->entry->op.index);
         return !c->redirects ||
                !abi_l2_bridge_finalize_deposit_decode(&deposit, c->entry->op.data) ||
-               bridge_check_twin(s, &deposit.l1_token, &c->to);
+               bridge_check_asset(s, &deposit.l1_token, &c->to);
     }
     if (!session_get_word(&value, answer, "amount") ||
         !session_get_fixed(to.b, TD_ADDR_BYTES, json_object_get(answer, "to")) ||
@@ -79,7 +79,7 @@ static bool describe(struct l1_session *s, struct claim *c, const json_t *answer
     c->payee = to;
     c->value = value;
     if (!bridge_asset_read(s, &c->asset) || !take_order(s, c, answer, &to) ||
-        (c->redirects && !bridge_check_twin(s, &c->asset.token, &c->to)))
+        (c->redirects && !bridge_check_asset(s, &c->asset.token, &c->to)))
         return false;
     if (c->has_order) {
         to = c->order.recipient;

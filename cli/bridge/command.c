@@ -12,7 +12,7 @@
     "  --gas-limit N    of a request's call on L2; else it is estimated\n"                         \
     "  --max-fee AMOUNT the most that a request may cost (0.05ether)\n"                            \
     "  --no-wait        wait only for this command's own transaction\n"                            \
-    "  --again          pay once more, although an earlier run has not reported its payment\n\n"   \
+    "  --again HASH     pay once more, after an earlier run has sent HASH and not reported it\n\n" \
     "An interrupted command continues when it is run again.\n"                                     \
     "Exit: 0 done, or with --no-wait only waiting is left; 1 refused or failed; 69 no answer."
 
@@ -21,6 +21,10 @@
     "  --filler URL     take this filler's offer; else the best of portal.fillers\n"               \
     "  --fee AMOUNT     offer this fee, and ask no filler\n"                                       \
     "  --max-fee AMOUNT with --fast, the most that an offer may take (1% of AMOUNT)\n"
+
+#define TRUST                                                                                      \
+    "  --trust-recipient  pay a contract that is missing where the money arrives, or that must\n"  \
+    "                   redirect its withdrawal\n"
 
 static const char USAGE[] =
     "usage: tandem bridge deposit AMOUNT | withdraw AMOUNT | claim [HASH] | refund INDEX|HASH | "
@@ -36,13 +40,14 @@ static const char USAGE[] =
     "  unwrap    give the mirror back, and unlock the token\n\n"
     "  --token ADDR     an ERC-20 token, by its address on L1; else ether.  One that was born on\n"
     "                   this chain also by its own address, or its mirror's on L2\n"
-    "  --to ADDR        the recipient; else the sender, or whom the message names\n" COMMON;
+    "  --to ADDR        the recipient; else the sender, or whom the message names\n" TRUST COMMON;
 
 static const char WITHDRAW_USAGE[] =
     "usage: tandem bridge withdraw AMOUNT [--token ADDR] [--to ADDR] [--fast | --force]\n\n"
     "Starts moving ether or tokens to L1, where `tandem bridge claim` collects them.\n\n" FAST
     "  --force          send it as a request on L1; --max-fee then bounds that request's fee\n"
-    "  --token, --to, --sender, --l1, --rpc, --contract, --gas-limit, --no-wait, --again  as for "
+    "  --gas-limit N    with --force, of that request's call; else it is estimated\n" TRUST
+    "  --token, --to, --sender, --l1, --rpc, --contract, --no-wait, --again  as for "
     "`tandem bridge`";
 
 static const char TRANSFER_USAGE[] =
@@ -53,7 +58,8 @@ static const char TRANSFER_USAGE[] =
     "  --message TEXT   or hex behind 0x, for the recipient's contract; AMOUNT may then be 0\n"
     "  --valid-for TIME  after that, it comes back if it is not delivered; bare: seconds (30d)\n"
     "  --destination-rpc URL  a node of that chain: wait until it is delivered; --fast needs "
-    "it\n" FAST "  --token, --to, --sender, --l1, --rpc, --contract, --no-wait, --again  as for "
+    "it\n" FAST TRUST
+    "  --token, --to, --sender, --l1, --rpc, --contract, --no-wait, --again  as for "
     "`tandem bridge`";
 
 static const char DELIVER_USAGE[] =
@@ -95,15 +101,17 @@ static const struct {
     const char *name, *usage, *flags;
     size_t words_min;
 } COMMANDS[] = {
-    [NODE_BRIDGE_DEPOSIT] = {"bridge deposit", USAGE, "--token --gas-limit --max-fee --again", 1},
+    [NODE_BRIDGE_DEPOSIT] = {"bridge deposit", USAGE,
+                             "--token --gas-limit --max-fee --again --trust-recipient", 1},
     [NODE_BRIDGE_WITHDRAW] = {"bridge withdraw", WITHDRAW_USAGE,
-                              "--token --gas-limit --max-fee --force --fast --filler --fee --again",
+                              "--token --gas-limit --max-fee --force --fast --filler --fee --again "
+                              "--trust-recipient",
                               1},
     [NODE_BRIDGE_CLAIM] = {"bridge claim", USAGE, "--token", 0},
     [NODE_BRIDGE_REFUND] = {"bridge refund", USAGE, "", 1},
     [NODE_BRIDGE_TRANSFER] = {"bridge transfer", TRANSFER_USAGE,
                               "--token --chain --message --valid-for --destination-rpc --fast "
-                              "--filler --fee --max-fee --again",
+                              "--filler --fee --max-fee --again --trust-recipient",
                               1},
     [NODE_BRIDGE_DELIVER] = {"bridge deliver", DELIVER_USAGE, "--max-fee --destination-rpc", 1},
     [NODE_BRIDGE_EXPORT] = {"bridge export", LOCKBOX_USAGE, "--token --max-fee", 0},
@@ -137,7 +145,8 @@ static int dispatch(enum node_bridge_command command, FILE *out, FILE *err, int 
                                     {"--fast", &o.fast, NULL},
                                     {"--filler", NULL, &o.filler},
                                     {"--fee", NULL, &o.fee},
-                                    {"--again", &o.session.again, NULL}};
+                                    {"--trust-recipient", &o.trust_recipient, NULL},
+                                    {"--again", NULL, &o.session.again}};
     struct node_cli_spec spec = {.command = COMMANDS[command].name,
                                  .usage = COMMANDS[command].usage,
                                  .flags = flags,

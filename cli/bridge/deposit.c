@@ -205,6 +205,10 @@ bool bridge_deposit(struct l1_session *s)
 {
     char amount[BRIDGE_AMOUNT_BYTES], to[TD_ADDR_TEXT_BYTES], token[TD_ADDR_TEXT_BYTES];
     struct deposit d;
+    if (bridge_options(s)->token != NULL && bridge_options(s)->gas_limit != NULL)
+        return session_fail(
+            s, NODE_EXIT_USAGE,
+            "--gas-limit is for ether: the bridge sets the gas of a token's deposit");
     if (!session_need_contract(s) || !bridge_asset_options(s, &d.asset, &d.amount) ||
         !session_address_option(s, "--to", bridge_options(s)->to, &d.to) ||
         !(s->o->no_wait || session_need_node(s)) ||
@@ -220,5 +224,7 @@ bool bridge_deposit(struct l1_session *s)
     session_put_address(s->result, "to", &d.to);
     session_say(s, "depositing %s for %s", bridge_amount_print(amount, &d.asset, &d.amount), to);
     return session_started(s, &(struct session_step){.name = "deposit"}, &d.started) &&
+           (d.started || bridge_options(s)->to == NULL ||
+            bridge_check_contract(s, s->l1, bridge_node_if_any(s), &d.to, NULL)) &&
            (td_addr_is_zero(&d.asset.token) ? deposit_ether(s, &d) : deposit_token(s, &d));
 }

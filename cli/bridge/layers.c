@@ -1,7 +1,9 @@
 /* Questions to L1 or to any chain about their heads, and about Advance and Lockbox. */
 #include <string.h>
 
+#include "base/core/assert.h"
 #include "cli/bridge/bridge_internal.h"
+#include "settlement/client/any_method.h"
 
 bool bridge_read_head(struct l1_session *s, struct l1_rpc *rpc, struct l1_head *out)
 {
@@ -49,6 +51,37 @@ bool bridge_read_code(struct l1_session *s, struct l1_rpc *rpc, const struct td_
             return false;
     }
     return false;
+}
+
+bool bridge_try_ether(struct l1_session *s, struct l1_rpc *rpc, const struct td_addr *from,
+                      const struct l1_call *call, char why[SESSION_LINE_BYTES])
+{
+    char sender[TD_ADDR_TEXT_BYTES], to[TD_ADDR_TEXT_BYTES], value[TD_QUANTITY_TEXT_BYTES];
+    char data[2u * (L1_ABI_SELECTOR + NODE_ORDER_BYTES) + sizeof "0x"], params[sizeof data + 400u];
+    json_t *answer;
+    TD_ASSERT(td_hex_encode(data, sizeof data, TD_HEX_PREFIXED, call->data.ptr, call->data.len) ==
+              TD_OK);
+    td_addr_print(sender, from);
+    td_addr_print(to, &call->to);
+    td_quantity_print(value, &call->value);
+    snprintf(params, sizeof params,
+             "[{\"from\":\"%s\",\"to\":\"%s\",\"value\":\"%s\",\"data\":\"%s\"},\"latest\","
+             "{\"%s\":{\"balance\":\"%s\"}}]",
+             sender, to, value, data, sender, value);
+    /* Only a chain's estimate counts its native units, and L1's endpoints may estimate differently.
+     */
+    const char *method = rpc == s->l1 ? "eth_call" : "eth_estimateGas";
+    while (l1_rpc_any(rpc, method, params, &answer) != TD_OK)
+        if (!session_retry(s, rpc))
+            return false;
+    const json_t *error = json_object_get(answer, "error");
+    const char *message = json_string_value(json_object_get(error, "message"));
+    snprintf(why, SESSION_LINE_BYTES, "%s",
+             error == NULL                           ? ""
+             : message != NULL && message[0] != '\0' ? message
+                                                     : "no reason is given");
+    json_decref(answer);
+    return true;
 }
 
 bool bridge_need_pinned(struct l1_session *s, enum node_pinned which, struct l1_rpc *rpc,

@@ -2,15 +2,12 @@
  * filler. */
 #include <string.h>
 
-#include "base/core/assert.h"
 #include "base/core/keccak.h"
 #include "cli/bridge/bridge_internal.h"
 
-#include "settlement/client/any_method.h"
-
 #define FILL_SECONDS 600u
 
-bool bridge_fast_options(struct l1_session *s, bool takes_max_fee)
+bool bridge_fast_options(struct l1_session *s)
 {
     const struct node_bridge_options *o = bridge_options(s);
     const char *offer = o->filler != NULL ? "--filler" : o->max_fee != NULL ? "--max-fee" : NULL;
@@ -18,9 +15,11 @@ bool bridge_fast_options(struct l1_session *s, bool takes_max_fee)
                         : o->message != NULL   ? "--message"
                         : o->valid_for != NULL ? "--valid-for"
                                                : NULL;
-    if (!o->fast && (o->fee != NULL || o->filler != NULL || (offer != NULL && !takes_max_fee)))
+    if (!o->fast && (o->fee != NULL || o->filler != NULL || (offer != NULL && !o->force)))
         return session_fail(s, NODE_EXIT_USAGE, "%s needs --fast",
                             o->fee != NULL ? "--fee" : offer);
+    if (o->gas_limit != NULL && !o->force)
+        return session_fail(s, NODE_EXIT_USAGE, "--gas-limit needs --force");
     if (o->fast && other != NULL)
         return session_fail(s, NODE_EXIT_USAGE, "--fast and %s exclude each other", other);
     return o->fee == NULL || offer == NULL ||
@@ -90,40 +89,22 @@ static bool is_withdrawal(const struct l1_session *s, const struct bridge_order 
     return o->there == s->l1;
 }
 
-/* Run a fill by the sender, who gets the ether for it from a state override. */
+/* Runs a fill by the sender. */
 static bool simulate_ether(struct l1_session *s, const struct bridge_order *o)
 {
-    uint8_t fill[L1_ABI_SELECTOR + NODE_ORDER_BYTES];
-    char from[TD_ADDR_TEXT_BYTES], to[TD_ADDR_TEXT_BYTES], value[TD_QUANTITY_TEXT_BYTES];
-    char data[2u * sizeof fill + sizeof "0x"], params[sizeof data + 400u];
-    const struct td_wei net = bridge_order_net(&o->terms);
+    uint8_t data[L1_ABI_SELECTOR + NODE_ORDER_BYTES];
+    char why[SESSION_LINE_BYTES];
     struct td_writer w;
-    json_t *answer;
-    td_writer_init(&w, fill, sizeof fill);
+    td_writer_init(&w, data, sizeof data);
     abi_advance_fill(&w, o->terms);
-    TD_ASSERT(td_hex_encode(data, sizeof data, TD_HEX_PREFIXED, fill, w.len) == TD_OK);
-    td_addr_print(from, &s->account);
-    td_addr_print(to, &o->advance);
-    td_quantity_print(value, &net);
-    snprintf(params, sizeof params,
-             "[{\"from\":\"%s\",\"to\":\"%s\",\"value\":\"%s\",\"data\":\"%s\"},\"latest\","
-             "{\"%s\":{\"balance\":\"%s\"}}]",
-             from, to, value, data, from, value);
-    /* Only a chain's estimate counts its native units, and L1's endpoints may estimate differently.
-     */
-    const char *method = is_withdrawal(s, o) ? "eth_call" : "eth_estimateGas";
-    while (l1_rpc_any(o->there, method, params, &answer) != TD_OK)
-        if (!session_retry(s, o->there))
-            return false;
-    const json_t *error = json_object_get(answer, "error");
-    const char *why = json_string_value(json_object_get(error, "message"));
-    const bool good =
-        error == NULL || session_fail(s, NODE_EXIT_CHECK_FAILED,
-                                      "a trial of the payment to the recipient fails: %.160s\nGive "
-                                      "--to an account that takes ether",
-                                      why != NULL ? why : "no reason is given");
-    json_decref(answer);
-    return good;
+    const struct l1_call fill = {
+        .to = o->advance, .value = bridge_order_net(&o->terms), .data = td_bytes_of(data, w.len)};
+    return bridge_try_ether(s, o->there, &s->account, &fill, why) &&
+           (why[0] == '\0' ||
+            session_fail(s, NODE_EXIT_CHECK_FAILED,
+                         "a trial of the payment to the recipient fails: %.160s\nGive "
+                         "--to an account that takes ether",
+                         why));
 }
 
 static bool try_transfer(struct l1_session *s, const struct td_addr *token, struct td_addr from,

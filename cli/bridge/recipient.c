@@ -1,4 +1,6 @@
 /* Refusing recipients that could never move what they get (l1/calls/loss.h). */
+#include <string.h>
+
 #include "base/core/keccak.h"
 #include "cli/bridge/bridge_internal.h"
 #include "l1/calls/loss.h"
@@ -6,20 +8,28 @@
 /* Only short code is told apart by its hash. */
 #define CODE_BYTES 64u
 
-/* Without a node no account has code, which errs on the side of refusing. */
+static const char OWNED[] = "Give --to an account that somebody controls, or leave it out";
+/* EIP-7702: the account has a key, and so the same owner everywhere. */
+static const uint8_t DELEGATION[] = {0xef, 0x01, 0x00};
+
+/* `self` is a node.  If it is NULL or silent no account has code, which errs on the side of
+ * refusing. */
 static enum td_error read_account(void *self, const struct td_addr *addr, struct exec_account *out)
 {
-    struct l1_session *s = self;
     struct l1_head head;
     uint8_t code[CODE_BYTES];
     size_t len = 0;
-    if (s->code == NODE_EXIT_OK && session_has_node(s) &&
-        l1_rpc_head(s->l2, L1_LATEST, &head) == TD_OK &&
-        l1_rpc_code(s->l2, addr, &head, code, sizeof code, &len) == TD_E_NOSPACE)
+    if (self != NULL && l1_rpc_head(self, L1_LATEST, &head) == TD_OK &&
+        l1_rpc_code(self, addr, &head, code, sizeof code, &len) == TD_E_NOSPACE)
         return TD_E_NOSPACE;
     *out = (struct exec_account){.code_bytes = (uint32_t)len};
     td_keccak256(&out->code_hash, code, len);
     return TD_OK;
+}
+
+struct l1_rpc *bridge_node_if_any(struct l1_session *s)
+{
+    return s->code == NODE_EXIT_OK && session_has_node(s) ? s->l2 : NULL;
 }
 
 static bool find_pinned(struct l1_session *s, struct node_l1_contracts *c)
@@ -28,17 +38,17 @@ static bool find_pinned(struct l1_session *s, struct node_l1_contracts *c)
            bridge_find_pinned(s, NODE_PINNED_LOCKBOX, &c->lockbox);
 }
 
-/* From L1, because these commands work without a node. */
-static bool read_chain(struct l1_session *s, struct node_loss_chain *out, struct exec_reader *state)
+/* From L1, because these commands work without a node.  `chain` is behind the session's bridge. */
+static bool read_chain(struct l1_session *s, const struct td_addr *chain,
+                       const struct exec_reader *state, struct node_loss_chain *out)
 {
     struct node_l1_contracts *c = &out->l1;
-    *state = (struct exec_reader){.self = s, .account = read_account};
-    *out = (struct node_loss_chain){.contract = s->chain, .l1.bridge = s->contract, .state = state};
-    return session_read_address(s, &s->chain, abi_chain_registry, &c->registry) &&
-           session_read_address(s, &s->chain, abi_chain_verifier_hub, &c->verifier_hub) &&
-           session_read_address(s, &s->chain, abi_chain_message_hub, &c->message_hub) &&
-           session_read_address(s, &s->chain, abi_chain_governor, &c->timelock) &&
-           session_read_address(s, &s->chain, abi_chain_rewards, &c->rewards) &&
+    *out = (struct node_loss_chain){.contract = *chain, .l1.bridge = s->contract, .state = state};
+    return session_read_address(s, chain, abi_chain_registry, &c->registry) &&
+           session_read_address(s, chain, abi_chain_verifier_hub, &c->verifier_hub) &&
+           session_read_address(s, chain, abi_chain_message_hub, &c->message_hub) &&
+           session_read_address(s, chain, abi_chain_governor, &c->timelock) &&
+           session_read_address(s, chain, abi_chain_rewards, &c->rewards) &&
            session_read_address(s, &s->contract, abi_bridge_council, &c->council) &&
            session_read_address(s, &s->contract, abi_bridge_l2_bridge, &c->l2_bridge) &&
            find_pinned(s, c);
@@ -54,45 +64,115 @@ static bool refuse_if_lost(struct l1_session *s, bool lost, const struct node_lo
                         loss->what, loss->advice);
 }
 
-static bool has_code(struct l1_session *s, const struct td_addr *addr)
+static bool has_code(struct l1_rpc *node, const struct td_addr *addr)
 {
     struct exec_account account;
-    return read_account(s, addr, &account) != TD_OK || account.code_bytes > 0;
+    return read_account(node, addr, &account) != TD_OK || account.code_bytes > 0;
+}
+
+/* Until its first deposit, a token's address on L2 looks like an ordinary account. */
+static bool is_token_itself(struct node_loss *out, const struct td_addr *l2_bridge,
+                            const struct td_addr *token, const struct td_addr *to)
+{
+    const struct td_addr bridged = node_l1_bridged_token(l2_bridge, token);
+    if (td_addr_is_zero(token) || !(td_addr_eq(to, token) || td_addr_eq(to, &bridged)))
+        return false;
+    *out = (struct node_loss){*to, "the token itself", OWNED};
+    return true;
+}
+
+/* `node` serves the chain with this contract, and may be NULL. */
+static bool check_to(struct l1_session *s, enum bridge_recipient kind,
+                     const struct td_addr *contract, struct l1_rpc *node,
+                     const struct td_addr *token, const struct td_addr *to)
+{
+    const struct exec_reader state = {.self = node, .account = read_account};
+    struct node_loss_chain chain;
+    struct node_loss loss;
+    if (!read_chain(s, contract, &state, &chain))
+        return false;
+    bool lost = is_token_itself(&loss, &chain.l1.l2_bridge, token, to) ||
+                (kind == BRIDGE_ON_L1 ? node_loss_on_l1 : node_loss_on_l2)(&loss, &chain, to);
+    /* A deposit of ether comes from the sender's own account, which an existing twin credits. */
+    if (!lost && node_loss_at_twin(&loss, &chain.l1.l2_bridge, token, to))
+        lost = kind != BRIDGE_OF_DEPOSIT || !td_addr_is_zero(token) || !has_code(node, to);
+    loss.advice = OWNED;
+    return refuse_if_lost(s, lost, &loss);
 }
 
 bool bridge_check_recipient(struct l1_session *s, enum bridge_recipient kind)
 {
     const struct node_bridge_options *o = bridge_options(s);
-    struct node_loss_chain chain;
-    struct exec_reader state;
-    struct node_loss loss;
-    struct td_addr to, token;
-    if (o->to == NULL)
-        return true;
-    if (!session_address_option(s, "--to", o->to, &to) ||
-        !session_address_option(s, "--token", o->token, &token) || !read_chain(s, &chain, &state))
-        return false;
-    if (o->token == NULL)
-        token = (struct td_addr){{0}};
-    bool lost = kind == BRIDGE_ON_L1 ? node_loss_on_l1(&loss, &chain, &to)
-                                     : node_loss_on_l2(&loss, &chain, &to);
-    /* A deposit of ether comes from the sender's own account, which an existing twin credits. */
-    if (!lost && node_loss_at_twin(&loss, &chain.l1.l2_bridge, &token, &to))
-        lost = kind != BRIDGE_OF_DEPOSIT || !td_addr_is_zero(&token) || !has_code(s, &to);
-    if (o->token != NULL && td_addr_eq(&to, &token)) {
-        loss = (struct node_loss){.addr = to, .what = "the token itself"};
-        lost = true;
-    }
-    loss.advice = "Give --to an account that somebody controls, or leave it out";
-    return refuse_if_lost(s, lost, &loss);
+    struct td_addr to, token = {{0}};
+    return o->to == NULL ||
+           (session_address_option(s, "--to", o->to, &to) &&
+            (o->token == NULL || session_address_option(s, "--token", o->token, &token)) &&
+            check_to(s, kind, &s->chain, kind == BRIDGE_ON_L1 ? NULL : bridge_node_if_any(s),
+                     &token, &to));
 }
 
-bool bridge_check_twin(struct l1_session *s, const struct td_addr *token, const struct td_addr *to)
+bool bridge_check_recipient_on_l1(struct l1_session *s, const struct td_addr *to)
+{
+    return check_to(s, BRIDGE_ON_L1, &s->chain, NULL, &(struct td_addr){{0}}, to);
+}
+
+bool bridge_check_recipient_there(struct l1_session *s, const struct td_addr *chain,
+                                  struct l1_rpc *node, const struct td_addr *to)
+{
+    return check_to(s, BRIDGE_ON_L2, chain, node, &(struct td_addr){{0}}, to);
+}
+
+bool bridge_check_asset(struct l1_session *s, const struct td_addr *token, const struct td_addr *to)
 {
     struct node_loss loss;
     struct td_addr l2_bridge;
     return session_call(s, s->l1, &s->contract, abi_bridge_l2_bridge(&l2_bridge)) &&
-           refuse_if_lost(s, node_loss_at_twin(&loss, &l2_bridge, token, to), &loss);
+           refuse_if_lost(s,
+                          is_token_itself(&loss, &l2_bridge, token, to) ||
+                              node_loss_at_twin(&loss, &l2_bridge, token, to),
+                          &loss);
+}
+
+static bool is_contract(struct l1_session *s, struct l1_rpc *rpc, const struct td_addr *addr,
+                        bool *out)
+{
+    uint8_t code[sizeof DELEGATION + TD_ADDR_BYTES];
+    size_t len = 0;
+    const bool good = rpc == NULL || bridge_read_code(s, rpc, addr, code, sizeof code, &len);
+    *out = len > 0 && (len != sizeof code || memcmp(code, DELEGATION, sizeof DELEGATION) != 0);
+    return good;
+}
+
+bool bridge_check_contract(struct l1_session *s, struct l1_rpc *source, struct l1_rpc *there,
+                           const struct td_addr *to, const struct td_wei *ether)
+{
+    char why[SESSION_LINE_BYTES] = "", shown[TD_ADDR_TEXT_BYTES];
+    bool is_here, is_there;
+    if (bridge_options(s)->trust_recipient || td_addr_eq(to, &s->account))
+        return s->code == NODE_EXIT_OK;
+    if (s->code != NODE_EXIT_OK || !is_contract(s, source, to, &is_here) ||
+        !is_contract(s, is_here || ether != NULL ? there : NULL, to, &is_there))
+        return false;
+    if (ether != NULL && is_there &&
+        !bridge_try_ether(s, there, &s->contract, &(struct l1_call){.to = *to, .value = *ether},
+                          why))
+        return false;
+    if (is_there ? why[0] == '\0' : !is_here)
+        return true;
+    session_end(s);
+    td_addr_print(shown, to);
+    if (is_there)
+        return session_fail(
+            s, NODE_EXIT_CHECK_FAILED,
+            "it would be lost: %s is a contract that refuses ether on L1\nIf it can "
+            "redirect the withdrawal, add --trust-recipient",
+            shown);
+    return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                        "it would be lost: %s is a contract where the money leaves, and %s\nIf its "
+                        "owner has that address there too, add --trust-recipient",
+                        shown,
+                        there != NULL ? "has no code where it arrives"
+                                      : "no node shows it where it arrives");
 }
 
 bool bridge_check_delivery(struct l1_session *s, const struct td_addr *l2_bridge,
@@ -107,9 +187,9 @@ bool bridge_check_delivery(struct l1_session *s, const struct td_addr *l2_bridge
 bool bridge_check_call(struct l1_session *s, const struct td_addr *to, bool has_value,
                        struct td_bytes data)
 {
+    const struct exec_reader state = {.self = bridge_node_if_any(s), .account = read_account};
     struct node_loss_chain chain;
-    struct exec_reader state;
     struct node_loss loss;
-    return read_chain(s, &chain, &state) &&
+    return read_chain(s, &s->chain, &state, &chain) &&
            refuse_if_lost(s, node_loss_of_call(&loss, &chain, to, has_value, data), &loss);
 }

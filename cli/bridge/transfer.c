@@ -48,7 +48,7 @@ static bool read_options(struct l1_session *s, struct transfer *t)
 {
     const struct node_bridge_options *o = bridge_options(s);
     t->lifetime_s = o->fast ? LIFETIME_FAST_S : LIFETIME_DEFAULT_S;
-    if (!bridge_fast_options(s, false))
+    if (!bridge_fast_options(s))
         return false;
     if (o->fast && o->destination_rpc == NULL)
         return session_fail(s, NODE_EXIT_USAGE,
@@ -109,11 +109,13 @@ bool bridge_find_chain(struct l1_session *s, uint64_t id, const char *option, st
 }
 
 /* The user trusts the destination from here on, so its mode is shown. */
-static bool show_destination(struct l1_session *s, const struct transfer *t)
+static bool check_destination(struct l1_session *s, const struct transfer *t)
 {
     struct td_addr chain;
     return bridge_find_chain(s, t->destination, "--chain", &chain) &&
-           bridge_show_data_mode(s, &chain, "the destination");
+           bridge_show_data_mode(s, &chain, "the destination") &&
+           (bridge_options(s)->to == NULL ||
+            bridge_check_recipient_there(s, &chain, t->there, &t->to));
 }
 
 static bool check_route(struct l1_session *s, const struct transfer *t)
@@ -146,7 +148,9 @@ static void warn_of_recipient(struct l1_session *s, const struct transfer *t)
 static bool prepare(struct l1_session *s, const struct transfer *t)
 {
     struct td_wei have;
-    if (!show_destination(s, t) || !check_route(s, t) ||
+    /* With a message, a transfer to an address without code comes back. */
+    if (!check_destination(s, t) || !check_route(s, t) ||
+        (t->message_len == 0 && !bridge_check_contract(s, s->l2, t->there, &t->to, NULL)) ||
         !bridge_balance_on_l2(s, &t->asset, &have) ||
         !bridge_asset_covers(s, &t->asset, "L2", &have, &t->amount)) {
         session_end(s);

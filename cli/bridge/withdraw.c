@@ -56,6 +56,14 @@ static bool check_balance(struct l1_session *s, const struct withdrawal *x)
            bridge_asset_covers(s, &x->asset, "L2", &have, &x->amount);
 }
 
+/* An order's payment has a trial of its own. */
+static bool check_recipient(struct l1_session *s, const struct withdrawal *x)
+{
+    const bool tries = td_addr_is_zero(&x->asset.token) && !bridge_options(s)->fast;
+    return bridge_check_contract(s, bridge_node_if_any(s), s->l1, &x->to,
+                                 tries ? &x->amount : NULL);
+}
+
 void bridge_executed(struct l1_session *s, const struct session_step *step)
 {
     session_end(s);
@@ -115,7 +123,7 @@ bool bridge_withdraw(struct l1_session *s)
     const bool force = bridge_options(s)->force, fast = bridge_options(s)->fast;
     struct withdrawal x;
     bool started;
-    if (!bridge_fast_options(s, true) || !session_need_contract(s) ||
+    if (!bridge_fast_options(s) || !session_need_contract(s) ||
         !bridge_asset_options(s, &x.asset, &x.amount) ||
         !session_address_option(s, "--to", bridge_options(s)->to, &x.to) ||
         !(force || session_need_node(s)) || !make_call(s, &x))
@@ -129,7 +137,7 @@ bool bridge_withdraw(struct l1_session *s)
     session_put_address(s->result, "to", &x.to);
     session_say(s, "withdrawing %s to %s", bridge_amount_print(amount, &x.asset, &x.amount), to);
     if (!session_started(s, &(struct session_step){.name = NAME, .on_l2 = !force}, &started) ||
-        !(started || check_balance(s, &x)) ||
+        !(started || (check_balance(s, &x) && check_recipient(s, &x))) ||
         !(force  ? bridge_submit_call(s, NAME, &x.call, started)
           : fast ? send_fast(s, &x, started)
                  : send_on_l2(s, &x)))

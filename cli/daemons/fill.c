@@ -19,6 +19,7 @@ static const char USAGE[] =
     "  --sender FILE    keystore or hex key; it pays on L1 and on every chain\n"
     "  --l1 URL         a node of L1; else [l1] endpoints\n"
     "  --contract ADDR  one of the chains on L1, if a node is remote; else that of the home\n"
+    "  --trust-nodes    the nodes are yours, although one is not on loopback\n"
     "  --offers FILE    routes, fees and limits (HOME/offers.toml)\n"
     "  --failure-budget AMOUNT\n"
     "                   the gas that failed fills may cost a day, at each destination (0.02ether)\n"
@@ -128,6 +129,7 @@ int node_fill_cli_run(FILE *out, FILE *err, int argc, char **argv)
     const struct node_cli_flag flags[] = {{"--l1", NULL, &o.l1},
                                           {"--sender", NULL, &o.sender},
                                           {"--contract", NULL, &o.contract},
+                                          {"--trust-nodes", &o.trust_nodes, NULL},
                                           {"--offers", NULL, &o.offers},
                                           {"--failure-budget", NULL, &o.failure_budget},
                                           {"--accept-operations", NULL, &o.accept_operations},

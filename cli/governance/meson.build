@@ -1,5 +1,5 @@
 # `tandem council`, `tandem gov` and `tandem rewards`.
-cli_governance_deps = [cli_deploy, cli_verify, l1_data, services_attest]
+cli_governance_deps = [cli_bridge, cli_deploy, cli_verify, l1_data, services_attest]
 cli_governance_lib = static_library('cli_governance',
   'command.c', 'contracts.c', 'council.c', 'effects.c', 'operations.c', 'proposal.c', 'registry.c', 'repair.c',
   'rewards.c', 'run.c', 'schedule.c', 'tee.c', 'versions.c',

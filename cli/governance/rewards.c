@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "cli/bridge/bridge.h"
 #include "cli/governance/governance_internal.h"
 #include "consensus/validators.h"
 #include "home/home.h"
@@ -332,6 +333,7 @@ bool gov_rewards_claim(struct l1_session *s)
     struct rewards r;
     struct td_addr to;
     if (!session_address_option(s, "--to", gov_options(s)->to, &to) ||
+        (gov_options(s)->to != NULL && !bridge_check_recipient_on_l1(s, &to)) ||
         (limit != NULL && !gov_number_argument(s, "--proofs", limit, &proofs)))
         return false;
     const bool good = open_rewards(&r, s, &s->account) && claim(&r, &to, proofs);

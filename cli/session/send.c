@@ -1,8 +1,10 @@
 /* A command's transactions, over txmgr.h, whose outbox is held only while one is under way.
  *
  * HOME/bridge/HASH.run stands for an unfinished command, by the hash of its description.  It holds
- * a random name, with which the keys of the command's transactions begin.  A command is unfinished
- * until its result is written, since whoever has seen none will run it again. */
+ * the run's name, with which the keys of the command's transactions begin.  A command that pays
+ * adds a line "HASH RUN STEP" before it sends a transaction, since the outbox forgets old ones.  A
+ * command is unfinished until its result is written, since whoever has seen none will run it
+ * again. */
 #define _POSIX_C_SOURCE 200809L
 #include <errno.h>
 #include <fcntl.h>
@@ -24,11 +26,16 @@
 
 #define RUN_LETTERS 16u
 #define NAME_BYTES 60u
+#define HASH_LETTERS (2u + 2u * TD_HASH_BYTES)
+#define JOURNAL_LINE_BYTES (HASH_LETTERS + NAME_BYTES + 2u)
+/* Room for 8,000 lines, where a try has at most L1_VARIANTS_MAX. */
+#define JOURNAL_BYTES_MAX (1u << 20)
 
 /* ---- the journal */
 
-/* Unlike rename, link keeps a journal that the same command in another process has just made. */
-static bool new_run(struct l1_session *s)
+/* Without a `name` it gets a random one.  Unlike rename, link keeps a journal that the same command
+ * in another process has just made. */
+static bool new_run(struct l1_session *s, const char *name)
 {
     char run[RUN_LETTERS + 1u], draft[sizeof s->journal + sizeof run];
     uint64_t random;
@@ -36,7 +43,7 @@ static bool new_run(struct l1_session *s)
         return session_fail(s, NODE_EXIT_INTERNAL, "no randomness: %s", strerror(errno));
     snprintf(run, sizeof run, "%016" PRIx64, random);
     snprintf(draft, sizeof draft, "%s.%s", s->journal, run);
-    const struct td_bytes content = td_bytes_of(run, RUN_LETTERS);
+    const struct td_bytes content = td_bytes_of(name != NULL ? name : run, RUN_LETTERS);
     /* A file system without hard links says EPERM. */
     const bool made = td_file_replace(draft, 0600, &content, 1) == 0 &&
                       (link(draft, s->journal) == 0 || errno == EEXIST ||
@@ -49,9 +56,9 @@ static bool new_run(struct l1_session *s)
 }
 
 /* Two processes would take one transaction for the effect of both. */
-static bool lock_run(struct l1_session *s)
+static bool lock_run(struct l1_session *s, const char *name)
 {
-    if (access(s->journal, F_OK) != 0 && errno == ENOENT && !new_run(s))
+    if (access(s->journal, F_OK) != 0 && errno == ENOENT && !new_run(s, name))
         return false;
     s->journal_lock = open(s->journal, O_RDONLY | O_CLOEXEC);
     return flock(s->journal_lock, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK ||
@@ -59,14 +66,86 @@ static bool lock_run(struct l1_session *s)
                         "another process is running the same command\nWait until it has ended");
 }
 
-/* What the earlier run has signed stays in the outbox, and goes on by itself. */
-static bool replace_run(struct l1_session *s)
+/* The caller frees the text.  NULL after a failure. */
+static char *read_journal(struct l1_session *s)
 {
-    if (unlink(s->journal) != 0)
-        return session_fail(s, NODE_EXIT_IO, "cannot remove %s: %s", s->journal, strerror(errno));
-    close(s->journal_lock);
-    s->journal_lock = -1;
-    return lock_run(s);
+    size_t len;
+    char *kept = (char *)td_file_read(s->journal, JOURNAL_BYTES_MAX, &len);
+    if (kept == NULL && errno != EFBIG) {
+        (void)session_fail(s, NODE_EXIT_IO, "%s cannot be read: %s", s->journal, strerror(errno));
+        return NULL;
+    }
+    if (kept != NULL && strspn(kept, "0123456789abcdef") >= RUN_LETTERS)
+        return kept;
+    free(kept);
+    (void)session_fail(s, NODE_EXIT_CORRUPT,
+                       "%s cannot be read\nSee whether this command has sent its transaction "
+                       "already, then remove the file",
+                       s->journal);
+    return NULL;
+}
+
+/* In place, since the lock is on the file.  `how` is O_APPEND, or 0 for the run's name. */
+static bool write_journal(struct l1_session *s, int how, const char *text)
+{
+    const int fd = open(s->journal, O_WRONLY | O_DSYNC | O_CLOEXEC | how);
+    const bool good =
+        (fd >= 0 && td_file_write_all(fd, text, strlen(text))) ||
+        session_fail(s, NODE_EXIT_IO, "cannot write %s: %s", s->journal, strerror(errno));
+    if (fd >= 0)
+        close(fd);
+    return good;
+}
+
+static bool note_sent(struct l1_session *s, const char *name, const struct td_hash *tx)
+{
+    char hash[TD_HASH_TEXT_BYTES], line[JOURNAL_LINE_BYTES];
+    td_hash_print(hash, tx);
+    snprintf(line, sizeof line, "%.66s %.59s\n", hash, name);
+    char *kept = read_journal(s);
+    const bool good =
+        kept != NULL && (strstr(kept, line) != NULL || write_journal(s, O_APPEND, line));
+    free(kept);
+    return good;
+}
+
+/* Overwrites `hash` with the newest one that is noted under `name`, if there is any. */
+static bool recall_sent(struct l1_session *s, const char *name, char hash[TD_HASH_TEXT_BYTES])
+{
+    char end[JOURNAL_LINE_BYTES], *kept = read_journal(s);
+    if (kept == NULL)
+        return false;
+    snprintf(end, sizeof end, " %s\n", name);
+    for (const char *at = kept; (at = strstr(at, end)) != NULL; at++)
+        if ((size_t)(at - kept) >= HASH_LETTERS)
+            snprintf(hash, TD_HASH_TEXT_BYTES, "%.*s", (int)HASH_LETTERS, at - HASH_LETTERS);
+    free(kept);
+    return true;
+}
+
+/* The run that --again begins has its name from the command and the hash, so a repeat finds what
+ * that run has sent, even after it has ended.  What the replaced run has signed stays in the
+ * outbox, and goes on by itself. */
+static bool open_run(struct l1_session *s, const struct td_hash *command)
+{
+    const char *again = s->o->again;
+    char hash[TD_HASH_TEXT_BYTES], successor[RUN_LETTERS + 1u], line[JOURNAL_LINE_BYTES];
+    struct td_hash both[2] = {*command}, digest;
+    if (again != NULL &&
+        td_hex_decode_fixed(both[1].b, TD_HASH_BYTES, TD_HEX_EITHER, again, strlen(again)) != TD_OK)
+        return session_fail(s, NODE_EXIT_USAGE, "--again takes the hash of the earlier payment");
+    td_keccak256(&digest, both, sizeof both);
+    td_hash_print(hash, &digest);
+    snprintf(successor, sizeof successor, "%.*s", (int)RUN_LETTERS, hash + 2);
+    char *kept = lock_run(s, again != NULL ? successor : NULL) ? read_journal(s) : NULL;
+    if (kept == NULL)
+        return false;
+    td_hash_print(hash, &both[1]);
+    snprintf(line, sizeof line, "%s %.*s ", hash, (int)RUN_LETTERS, kept);
+    const bool replaces = again != NULL && strstr(kept, line) != NULL;
+    memcpy(s->run, replaces ? successor : kept, RUN_LETTERS);
+    free(kept);
+    return !replaces || write_journal(s, 0, successor);
 }
 
 bool session_begin(struct l1_session *s, const char *format, ...)
@@ -74,7 +153,6 @@ bool session_begin(struct l1_session *s, const char *format, ...)
     char text[2u * SESSION_LINE_BYTES] = "", name[TD_HASH_TEXT_BYTES + 16u];
     struct td_keccak k;
     struct td_hash hash;
-    size_t len;
     va_list args;
     if (s->cold.file != NULL) /* only L1 knows what such an account has sent */
         return true;
@@ -93,19 +171,7 @@ bool session_begin(struct l1_session *s, const char *format, ...)
         return false;
     snprintf(name, sizeof name, "bridge/%.32s.run", text + 2);
     node_cli_home_path(s->journal, s->cli, name);
-    if (!lock_run(s) || (s->o->again && !replace_run(s)))
-        return false;
-    uint8_t *kept = td_file_read(s->journal, RUN_LETTERS, &len);
-    if (kept == NULL && errno != EFBIG)
-        return session_fail(s, NODE_EXIT_IO, "%s cannot be read: %s", s->journal, strerror(errno));
-    const bool good = kept != NULL && strspn((const char *)kept, "0123456789abcdef") == RUN_LETTERS;
-    if (good)
-        memcpy(s->run, kept, RUN_LETTERS);
-    free(kept);
-    return good || session_fail(s, NODE_EXIT_CORRUPT,
-                                "%s cannot be read\nSee whether this command has sent its "
-                                "transaction already, then remove the file",
-                                s->journal);
+    return open_run(s, &hash);
 }
 
 void session_end(struct l1_session *s)
@@ -158,32 +224,93 @@ static bool succeeded(struct l1_session *s, const struct l1_txmgr *m, int code)
     return code == NODE_EXIT_OK;
 }
 
-/* Fills `name` with what the keys of the step's tries begin with. */
+/* A failure cannot hold the transaction back, and so ends the command after its step. */
+static void on_action(void *ctx, const struct l1_outbox_action *action, const char *key)
+{
+    const struct l1_txmgr *m = ctx;
+    struct l1_session *s = m->config.ctx;
+    const size_t len = strlen(m->name);
+    struct l1_progress p;
+    if (action->kind == L1_DO_SEND && s->code == NODE_EXIT_OK && strncmp(key, m->name, len) == 0 &&
+        key[len] == ',' && l1_sender_get(m->sender, key, &p) == TD_OK)
+        (void)note_sent(s, m->name, &p.tx);
+}
+
+static bool check_not_forgotten(struct l1_session *s, struct l1_txmgr *m, const char *name)
+{
+    char key[STORE_OUTBOX_KEY_BYTES], hash[TD_HASH_TEXT_BYTES] = "";
+    struct l1_progress p;
+    snprintf(key, sizeof key, "%.59s, try 1", name);
+    if (l1_sender_get(m->sender, key, &p) != TD_E_NOTFOUND)
+        return true;
+    return recall_sent(s, name, hash) &&
+           (hash[0] == '\0' ||
+            session_fail(s, NODE_EXIT_CHECK_FAILED,
+                         "nothing new is sent: an earlier run has sent this as %s, and the outbox "
+                         "has forgotten its outcome\nLook it up; to pay once more, add --again %s",
+                         hash, hash));
+}
+
+/* Fills `name` with what the keys of the step's tries begin with.  The caller closes *m in any
+ * case. */
 static bool open_step(struct l1_session *s, struct l1_txmgr *m, char name[NAME_BYTES],
                       const struct session_step *step)
 {
+    const bool pays = s->o->pays && !step->preparatory;
     const struct l1_txmgr_config config = {.cli = s->cli,
                                            .err = s->err,
                                            .rpc = step->on_l2 ? s->l2 : s->l1,
                                            .l2_chain_id = step->on_l2 ? s->chain_id : 0,
-                                           .secret = &s->secret};
+                                           .secret = &s->secret,
+                                           .trace = pays ? on_action : NULL,
+                                           .ctx = s};
     snprintf(name, NAME_BYTES, "%s %.40s", s->run, step->name);
-    return succeeded(s, m, l1_txmgr_open(m, &config));
+    return succeeded(s, m, l1_txmgr_open(m, &config)) && (!pays || check_not_forgotten(s, m, name));
+}
+
+/* Fills `hash` with what --again takes for this try.  One without a receipt has none of its own. */
+static bool name_try(struct l1_session *s, const char *name, const struct l1_progress *p,
+                     char hash[TD_HASH_TEXT_BYTES])
+{
+    hash[0] = '\0';
+    if (p->outcome == L1_UNKNOWN && !recall_sent(s, name, hash))
+        return false;
+    if (hash[0] != '\0')
+        return true;
+    td_hash_print(hash, &p->tx);
+    return note_sent(s, name, &p->tx);
 }
 
 /* A script may have meant a second payment, and must be able to tell that there was none. */
-static void report_resumed(struct l1_session *s, const char *name, const struct td_hash *tx)
+static bool report_resumed(struct l1_session *s, const char *name, const struct l1_progress *p)
 {
-    char shown[TD_HASH_TEXT_BYTES];
-    td_hash_print(shown, tx);
-    session_say(s, "%s: continuing an earlier run, which has sent it", name);
-    if (!s->o->pays)
-        return;
-    session_put_hash(s->result, "resumed", tx);
+    char hash[TD_HASH_TEXT_BYTES];
+    if (!name_try(s, name, p, hash))
+        return false;
+    session_put_text(s->result, "resumed", hash);
     node_cli_warn(s->cli, s->err,
                   "nothing new is sent: an earlier run has sent this as %s, and has not reported "
-                  "it\nTo pay once more, add --again",
-                  shown);
+                  "it\nTo pay once more, add --again %s",
+                  hash, hash);
+    return true;
+}
+
+/* Reads the newest try that is signed or has been.  One that an earlier run has only stored has the
+ * fees and times of that run, and a step drops it as long as nothing is awaited. */
+static bool last_signed(struct l1_session *s, struct l1_txmgr *m, const char *name,
+                        struct l1_progress *p)
+{
+    for (uint32_t steps = 0;; steps++) {
+        *p = (struct l1_progress){.stage = L1_STAGE_FINISHED, .outcome = L1_NOT_NEEDED};
+        const enum td_error err = l1_sender_last_try(m->sender, name, p);
+        if (err != TD_OK && err != TD_E_NOTFOUND)
+            return session_fail(s, NODE_EXIT_IO, "%s", l1_sender_why(m->sender));
+        if (p->stage >= L1_STAGE_SENT)
+            return true;
+        const int code = steps > 0 ? l1_txmgr_pause(m, "a new try", p) : L1_TXMGR_AGAIN;
+        if (!succeeded(s, m, code == L1_TXMGR_AGAIN ? l1_txmgr_step(m, NULL) : code))
+            return false;
+    }
 }
 
 bool session_started(struct l1_session *s, const struct session_step *step, bool *started)
@@ -194,17 +321,14 @@ bool session_started(struct l1_session *s, const struct session_step *step, bool
     *started = false;
     if (s->cold.file != NULL)
         return true;
-    if (!open_step(s, &m, name, step))
-        return false;
-    const enum td_error err = l1_sender_last_try(m.sender, name, &p);
-    *started = err == TD_OK && (p.stage == L1_STAGE_SENT || p.stage == L1_STAGE_MINED ||
-                                p.outcome == L1_DONE || p.outcome == L1_UNKNOWN);
-    const bool good = err == TD_OK || err == TD_E_NOTFOUND ||
-                      session_fail(s, NODE_EXIT_IO, "%s", l1_sender_why(m.sender));
+    const bool good = open_step(s, &m, name, step) && last_signed(s, &m, name, &p);
     l1_txmgr_close(&m);
-    if (*started)
-        report_resumed(s, step->name, &p.tx);
-    return good;
+    *started =
+        good && (p.stage != L1_STAGE_FINISHED || p.outcome == L1_DONE || p.outcome == L1_UNKNOWN);
+    if (!*started)
+        return good;
+    session_say(s, "%s: continuing an earlier run, which has sent it", step->name);
+    return !s->o->pays || report_resumed(s, name, &p);
 }
 
 bool session_try(struct l1_session *s, struct session_step *step)
@@ -228,8 +352,8 @@ bool session_try(struct l1_session *s, struct session_step *step)
     l1_txmgr_close(&m);
     /* After a fault of the disk, or without a receipt, the command may have had its effect, and
      * must stay unfinished. */
-    if (!good && p.outcome == L1_UNKNOWN && s->o->pays)
-        node_cli_warn(s->cli, s->err, "if it has not happened, add --again to send a new one");
+    if (!good && p.outcome == L1_UNKNOWN && s->o->pays && name_try(s, name, &p, tx))
+        node_cli_warn(s->cli, s->err, "if it has not happened, add --again %s", tx);
     else if (!good && s->code != NODE_EXIT_IO && s->code != NODE_EXIT_CORRUPT &&
              (p.stage == L1_STAGE_FINISHED || p.too_large))
         session_end(s);
@@ -241,7 +365,7 @@ bool session_try(struct l1_session *s, struct session_step *step)
     if (good && !step->refused)
         session_say(s, "%s: in block %" PRIu64 " of %s, transaction %s", step->name, p.block,
                     step->on_l2 ? "L2" : "L1", tx);
-    return good;
+    return good && (!s->o->pays || s->code == NODE_EXIT_OK);
 }
 
 bool session_send(struct l1_session *s, struct session_step *step)

@@ -20,8 +20,8 @@
 
 /* As typed; NULL where left out.  A command may make this the first member of its own options. */
 struct session_options {
-    const char *l1, *rpc, *contract, *sender;
-    bool no_wait, again;
+    const char *l1, *rpc, *contract, *sender, *again;
+    bool no_wait;
     bool pays; /* never typed: a repeat would pay once more, so the command has --again */
     struct l1_unsigned cold; /* as the flags fill it */
 };
@@ -116,8 +116,8 @@ struct session_step {
     uint64_t block;
 };
 
-/* Continue the unfinished command that has this description, or begin one, as --again always does.
- * It fails while another process runs that command. */
+/* Continue the unfinished command that has this description, or begin one.  --again replaces
+ * the run that has sent its hash.  It fails while another process runs that command. */
 __attribute__((format(printf, 2, 3))) bool session_begin(struct l1_session *s, const char *format,
                                                          ...);
 /* Nothing is left to continue, once the result has been reported. */
@@ -127,7 +127,8 @@ void session_close_journal(struct l1_session *s);
 /* Before several steps on L1: whether the account has `value`, and the gas for as much work as
  * filling `slots` storage slots at the present price.  True also if L1 does not say. */
 bool session_afford(struct l1_session *s, struct td_wei value, uint32_t slots);
-/* Whether an earlier run has signed the step; its preconditions then need not hold any more. */
+/* Whether an earlier run has signed the step; its preconditions then need not hold any more.  A
+ * call that it has stored and not signed is dropped. */
 bool session_started(struct l1_session *s, const struct session_step *step, bool *started);
 /* Send it, unless that has happened, and wait.  A refusal by the contract is no failure.  For a
  * cold account the call is only noted; unless it is preparatory, that ends the command, with false

@@ -15,6 +15,7 @@
 #include "home/argument.h"
 #include "home/l1_client.h"
 #include "l1/calls/loss.h"
+#include "l1/format/values.h"
 #include "settlement/client/any_method.h"
 
 static const char USAGE[] =
@@ -36,6 +37,7 @@ struct encrypting {
     struct td_secp_key key;
     struct td_addr payer;
     uint64_t chain_id, nonce;
+    struct node_loss_chain chain;
     struct envelope_list list;
     struct envelope_offer offer;
     struct td_arena arena; /* for the members' keys, and the plaintext's lists */
@@ -52,6 +54,26 @@ static void read_chain_id(struct encrypting *e, struct node_json *j, const json_
 static void read_nonce(struct encrypting *e, struct node_json *j, const json_t *answer)
 {
     e->nonce = node_json_u64(j, answer, "result");
+}
+
+/* They can only make the command refuse, so any node's word will do. */
+static void read_contracts(struct encrypting *e, struct node_json *j, const json_t *answer)
+{
+    struct node_l1_contracts *c = &e->chain.l1;
+    const struct {
+        const char *name;
+        struct td_addr *out;
+    } members[] = {{"chain", &e->chain.contract},     {"registry", &c->registry},
+                   {"verifierHub", &c->verifier_hub}, {"messageHub", &c->message_hub},
+                   {"timelock", &c->timelock},        {"bridge", &c->bridge},
+                   {"l2Bridge", &c->l2_bridge},       {"council", &c->council},
+                   {"rewards", &c->rewards},          {"advance", &c->advance},
+                   {"lockbox", &c->lockbox}};
+    const json_t *result = json_object_get(answer, "result");
+    (void)j;
+    for (size_t i = 0; i < sizeof members / sizeof members[0]; i++)
+        (void)session_get_fixed(members[i].out->b, TD_ADDR_BYTES,
+                                json_object_get(result, members[i].name));
 }
 
 /* Reads the tip that a node's offer asks for, in wei.  A node of release 0.3 asks none. */
@@ -121,6 +143,8 @@ static int ask_node(struct encrypting *e)
     if (code == NODE_EXIT_OK)
         code = ask(e, "eth_getTransactionCount", params, read_nonce);
     if (code == NODE_EXIT_OK)
+        code = ask(e, "tandem_l1Contracts", "[]", read_contracts);
+    if (code == NODE_EXIT_OK)
         code = ask(e, "tandem_getEnvelopeKeys", "[]", read_offer);
     if (code != NODE_EXIT_OK || e->keys == NULL)
         return code;
@@ -133,6 +157,30 @@ static int ask_node(struct encrypting *e)
                              "compare with a node that you trust",
                              text);
     return NODE_EXIT_OK;
+}
+
+/* A question about an account would show the node whom the transaction pays. */
+static enum td_error unknown_account(void *self, const struct td_addr *addr,
+                                     struct exec_account *out)
+{
+    (void)self, (void)addr, (void)out;
+    return TD_E_BUSY;
+}
+
+static int check_loss(struct encrypting *e, const struct exec_tx *tx)
+{
+    static const struct exec_reader UNKNOWN = {.account = unknown_account};
+    char shown[TD_ADDR_TEXT_BYTES];
+    struct node_loss loss;
+    if (node_loss_by_replay(tx))
+        return node_cli_fail(&e->cli, e->err, NODE_EXIT_CHECK_FAILED, NODE_LOSS_BY_REPLAY);
+    e->chain.state = &UNKNOWN;
+    if (tx->is_create ||
+        !node_loss_of_call(&loss, &e->chain, &tx->to, !exec_u256_is_zero(&tx->value), tx->data))
+        return NODE_EXIT_OK;
+    td_addr_print(shown, &loss.addr);
+    return node_cli_fail(&e->cli, e->err, NODE_EXIT_CHECK_FAILED, "it would be lost: %s is %s\n%s",
+                         shown, loss.what, loss.advice);
 }
 
 static int enclose(struct encrypting *e, FILE *out, const struct td_secp *secp, struct td_bytes raw)
@@ -149,8 +197,9 @@ static int enclose(struct encrypting *e, FILE *out, const struct td_secp *secp, 
         return node_cli_fail(&e->cli, e->err, NODE_EXIT_USAGE,
                              "that is no valid transaction of this chain: %s",
                              exec_tx_verdict_text(v));
-    if (node_loss_by_replay(&tx))
-        return node_cli_fail(&e->cli, e->err, NODE_EXIT_CHECK_FAILED, NODE_LOSS_BY_REPLAY);
+    const int code = check_loss(e, &tx);
+    if (code != NODE_EXIT_OK)
+        return code;
     if (td_addr_eq(&tx.sender, &e->payer) && tx.nonce != e->nonce + 1u)
         return node_cli_fail(&e->cli, e->err, NODE_EXIT_CHECK_FAILED,
                              "the envelope takes nonce %" PRIu64

@@ -8,6 +8,7 @@
 
 #include "base/core/assert.h"
 #include "common/fault/fault.h"
+#include "common/http/client.h"
 #include "home/argument.h"
 #include "home/home.h"
 #include "home/notify.h"
@@ -130,6 +131,11 @@ static int configure(struct filler *f, const struct node_filler_options *o)
         code = read_accepted(f, o->accept_operations);
     if (code == NODE_EXIT_OK)
         code = multichain_configure(&f->base, o->l1, o->sender, o->contract);
+    for (uint32_t i = 0; code == NODE_EXIT_OK && !o->trust_nodes && i < f->base.count; i++)
+        if (!node_http_is_loopback(cli->words[i]))
+            code = FAIL(f, NODE_EXIT_USAGE,
+                        "a remote node could invent orders, which nobody would repay\nUse nodes on "
+                        "loopback, or add --trust-nodes if all are your own");
     if (code == NODE_EXIT_OK)
         code = filler_offers_load(&f->offers, cli, f->base.err, o->offers);
     if (code == NODE_EXIT_OK)

@@ -16,6 +16,7 @@
 /* As typed; NULL where left out.  The command's words are the URLs of the chains' nodes. */
 struct node_filler_options {
     const char *l1, *sender, *contract, *offers, *failure_budget, *accept_operations, *listen;
+    bool trust_nodes;
 };
 
 /* Runs until SIGINT or SIGTERM, and logs to `err`.  `cli` is loaded.  Returns an exit code

@@ -19,11 +19,12 @@
 /* On L1 the outbox is HOME/l1/ACCOUNT-ID{suffix}.db; on L2 it is in HOME/{l2_folder}. */
 static const struct {
     const char *suffix, *l2_folder;
-    bool daemon; /* it never waits here, and reports errors itself */
-    bool queues; /* behind another process of the role */
+    bool daemon;       /* it never waits here, and reports errors itself */
+    bool queues;       /* behind another process of the role */
+    bool heeds_wallet; /* it sends only by l1_txmgr_send, which ends at a cancellation */
 } ROLES[] = {
-    [L1_ROLE_COMMAND] = {"-bridge", "bridge", .queues = true},
-    [L1_ROLE_VALIDATOR] = {"-stake", .queues = true},
+    [L1_ROLE_COMMAND] = {"-bridge", "bridge", .queues = true, .heeds_wallet = true},
+    [L1_ROLE_VALIDATOR] = {"-stake", .queues = true, .heeds_wallet = true},
     [L1_ROLE_DEPLOY] = {"-deploy", .queues = true},
     [L1_ROLE_PROOF] = {"-proof", .queues = true},
     [L1_ROLE_UPGRADE] = {.suffix = "-upgrade"},
@@ -162,6 +163,7 @@ int l1_txmgr_open(struct l1_txmgr *m, const struct l1_txmgr_config *c)
         .final = L1_LATEST,
         .min_tip = L2_MIN_TIP,
         .daemon = ROLES[c->role].daemon,
+        .heeds_wallet = ROLES[c->role].heeds_wallet,
         .caps_estimates = c->role == L1_ROLE_FILL,
         .outbox = {L2_MAX_FEE, L2_RESUBMIT_MS, .may_cancel = c->role == L1_ROLE_SETTLE},
         .need = c->need != NULL ? c->need : need_awaited,
@@ -330,7 +332,7 @@ static int try_again(struct l1_txmgr *m, const char *name, const char *what,
     if (++*tries > L1_TRIES_MAX)
         return fail(m, NODE_EXIT_CHECK_FAILED, "%s reverted %s %u times, last in %s\n%s", layer(m),
                     what, L1_TRIES_MAX, tx, l1_txmgr_failure(m, name));
-    if (err == TD_OK)
+    if (err == TD_OK && last.outcome != L1_CANCELLED)
         (void)fprintf(m->config.err, "%s reverted %s in %s; trying again\n", layer(m), what, tx);
     err = l1_sender_try(m->sender, name, call);
     return err == TD_OK ? NODE_EXIT_OK : fail_io(m, err, l1_sender_why(m->sender));
@@ -351,6 +353,10 @@ int l1_txmgr_send(struct l1_txmgr *m, const char *name, const char *what,
         if (end->outcome == L1_DONE || (end->stage >= goal && end->success) ||
             (refused && m->state.nonces == 0 && !premature))
             break;
+        if (end->outcome == L1_CANCELLED && ROLES[m->config.role].heeds_wallet)
+            return fail(m, NODE_EXIT_CHECK_FAILED,
+                        "%s was cancelled: an empty transfer of the account has taken its place",
+                        what);
         if (end->outcome == L1_UNKNOWN)
             return fail(m, NODE_EXIT_UNAVAILABLE,
                         "%s has no receipt of %s\nSee whether it has happened before you send "

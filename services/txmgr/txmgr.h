@@ -52,7 +52,7 @@ struct l1_txmgr_config {
     bool waits_for_funds; /* else an account that cannot pay is NODE_EXIT_CHECK_FAILED */
     /* As in struct l1_sender_config.  NULL: only tries of the name that is sent or awaited. */
     enum l1_need (*need)(void *ctx, const char *key, const struct l1_head *at);
-    /* As there; may be NULL, and is so without `need`. */
+    /* As there; may be NULL.  Without `need` it gets the l1_txmgr in place of `ctx`. */
     void (*trace)(void *ctx, const struct l1_outbox_action *action, const char *key);
     void *ctx;
 };
@@ -91,7 +91,8 @@ int l1_txmgr_pause(struct l1_txmgr *m, const char *what, const struct l1_progres
 
 /* Send `call` as a try of `name` unless one is under way or done, and wait until it has succeeded
  * at the stage `goal`, MINED or FINISHED.  A refusal by the contract is no failure: end->stage is
- * then L1_STAGE_REFUSED.  A call that reverts in its block is tried three times. */
+ * then L1_STAGE_REFUSED.  A call that reverts in its block is tried three times, and one that a
+ * wallet cancels is NODE_EXIT_CHECK_FAILED. */
 int l1_txmgr_send(struct l1_txmgr *m, const char *name, const char *what,
                   const struct l1_call *call, enum l1_stage goal, struct l1_progress *end);
 

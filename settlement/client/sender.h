@@ -14,7 +14,8 @@
  * in a new process.
  * 4. Other programs may use the account (nonces.h).  A new transaction queues behind theirs, and
  * nothing is sent while one of theirs has its nonce.  A nonce that they took is given up when that
- * is final, and the call gets another, unless their transaction has made that very call.
+ * is final, and the call gets another, unless their transaction has made that very call, or with
+ * heeds_wallet has cancelled it.
  * 5. A call that reverts in its block is run again to find out why.  Unless the contract gives a
  * reason, later calls of that function get more gas.
  * 6. Nothing is signed or sent while l1_rpc_behind holds.
@@ -36,6 +37,7 @@ struct l1_sender_config {
     enum l1_tag final;         /* which blocks end an intent */
     uint64_t min_tip;          /* wei per gas */
     bool daemon;               /* it waits only so long for a nonce that is locked and in no pool */
+    bool heeds_wallet; /* another program's empty transfer to the account ends the nonce's intent */
     /* Estimates get only the gas that a call's gas_max allows, for calls whose callee may be slow
      * on purpose.  One that needs more may then count as reverting, not as too large.  Reverts add
      * gas (invariant 5) only to calls with needs_reserve. */

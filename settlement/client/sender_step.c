@@ -426,16 +426,20 @@ static enum td_error estimate_again(struct l1_sender *s, const struct l1_outbox_
 }
 
 /* Another transaction in `block` has the nonce.  If it makes the same call, a wallet has sped ours
- * up, and it counts as the first variant.  True: there is an answer. */
-static bool find_speed_up(struct l1_sender *s, const struct l1_outbox_action *a, uint64_t block,
-                          struct l1_outbox_event *answer)
+ * up, and it counts as the first variant.  So may an empty transfer, by which wallets cancel.
+ * True: there is an answer. */
+static bool find_replacement(struct l1_sender *s, const struct l1_outbox_action *a, uint64_t block,
+                             struct l1_outbox_event *answer)
 {
     struct l1_call call;
     struct td_hash tx;
     if (l1_sender_load_call(s, a->intent, &call) != TD_OK)
         return false;
-    const enum td_error err =
-        l1_rpc_block_call(s->config.rpc, block, &s->account, a->nonce, &call, &tx);
+    enum td_error err = l1_rpc_block_call(s->config.rpc, block, &s->account, a->nonce, &call, &tx);
+    const bool cancels = err == TD_E_NOTFOUND && s->config.heeds_wallet;
+    if (cancels)
+        err = l1_rpc_block_call(s->config.rpc, block, &s->account, a->nonce,
+                                &(struct l1_call){.to = s->account}, &tx);
     if (err == TD_E_NOTFOUND)
         return true;
     if (err != TD_OK || l1_rpc_receipt(s->config.rpc, &tx, &s->receipt, NULL) != TD_OK) {
@@ -444,10 +448,11 @@ static bool find_speed_up(struct l1_sender *s, const struct l1_outbox_action *a,
         return false;
     }
     /* One that has failed, as for a lower gas limit, says nothing about the call. */
-    if (s->receipt.success != 1)
+    if (s->receipt.success != 1 && !cancels)
         return true;
     s->receipt_tx = tx;
     answer->u.found.foreign = false;
+    answer->u.found.cancels = cancels;
     answer->u.found.ours = answer->u.found.success = true;
     answer->u.found.block = s->receipt.block;
     return s->receipt.block <= s->view.settled;
@@ -478,7 +483,7 @@ static bool find_in_blocks(struct l1_sender *s, const struct l1_outbox_action *a
     }
     answer->u.found.foreign = is == L1_INCLUSION_ABSENT;
     if (is == L1_INCLUSION_ABSENT && a->intent != 0 && v->txs[0].blob == 0)
-        return find_speed_up(s, a, block, answer);
+        return find_replacement(s, a, block, answer);
     if (is != L1_INCLUSION_FOUND || slot == NULL || recovered)
         return true;
     if (slot->state != L1_SLOT_MINED || slot->mined_block != block) {

@@ -4,9 +4,11 @@
     test_shared_account.py TANDEM L1_BATCHES [TEST...]
 
 The chain is that of upgraded.py. With $EARLIER, that binary of release 0.2 makes the interrupted runs."""
+import contextlib
 import json
 import os
 import re
+import sqlite3
 import sys
 import unittest
 
@@ -53,11 +55,11 @@ class SharedAccount(Case):
     def requests(self):
         return self.l1.read(CHAIN, "origin()")[0]
 
-    def pay(self, tip, nonce=None):
+    def pay(self, tip, nonce=None, to=STRANGER, value=1):
         """As a wallet, for as little as the next block takes."""
         self.l1("anvil_impersonateAccount", DEPLOYER)
         return self.l1("eth_sendTransaction", {
-            "from": DEPLOYER, "to": STRANGER, "value": "0x1", "maxPriorityFeePerGas": hex(tip),
+            "from": DEPLOYER, "to": to, "value": hex(value), "maxPriorityFeePerGas": hex(tip),
             "maxFeePerGas": hex(int(self.l1.block()["baseFeePerGas"], 16) * 6 // 5 + tip),
             "nonce": hex(self.l1.nonce(DEPLOYER, "pending") if nonce is None else nonce)})
 
@@ -108,18 +110,54 @@ class SharedAccount(Case):
                 self.assertEqual(self.requests(), before + 1)
                 self.assertIn(faster, deposit.text())
 
-    def test_a_deposit_whose_result_was_lost_is_named_and_repeated_only_on_request(self):
+    def test_a_deposit_that_a_wallet_cancels_is_not_sent_again(self):
+        before, nonce, deposit = self.requests(), self.l1.nonce(DEPLOYER), self.deposit(1)
+        deposit.says("to take the deposit")
+        self.pay(50 * GWEI, nonce, to=DEPLOYER, value=0)
+        until("its end", lambda: deposit.poll() is not None or self.mine(), 120)
+        self.assertEqual((deposit.returncode, self.requests()), (1, before), deposit.report())
+        self.assertIn("was cancelled", deposit.text())
+        self.finish(self.deposit(1))
+        self.assertEqual(self.requests(), before + 1)
+
+    def deposit_at_once(self, *more: str, lost: bool = False, code: int = 0) -> str:
+        """With `lost` it cannot write its result. Returns the hash that it offers for --again, or else ""."""
         self.l1("evm_setAutomine", True)
         self.addCleanup(self.l1, "evm_setAutomine", False)
-        words = (TANDEM, "bridge", "deposit", "1gwei", "--no-wait", "--json", "--home", self.home, "--sender",
-                 self.net / "l1/deployer", "--l1", self.l1.url, "--l1.confirmations", "latest")
+        done = run("sh", "-c", '"$@"' + " >/dev/full" * lost, "-", TANDEM, "bridge", "deposit", "1gwei", "--no-wait",
+                   "--json", "--home", self.home, "--sender", self.net / "l1/deployer", "--l1", self.l1.url,
+                   "--l1.confirmations", "latest", *more, code=74 if lost else code)
+        offered = "".join(re.findall(r"add --again (0x\w{64})", done.stderr))
+        if not lost and code == 0:
+            self.assertEqual(done.json().get("resumed", ""), offered and done.json()["l1Transaction"])
+        return offered
+
+    def test_a_deposit_whose_result_was_lost_is_named_and_repeated_only_on_request(self):
         before = self.requests()
-        for more, total in ((), 1), (("--again",), 3):
-            run("sh", "-c", '"$@" >/dev/full', "-", *words, code=74)
-            done = run(*words, *more)
-            self.assertEqual((self.requests(), done.json().get("resumed")),
-                             (before + total, None if more else done.json()["l1Transaction"]))
-            self.assertEqual("add --again" in done.stderr, not more)
+        self.assertEqual(self.deposit_at_once(lost=True), "")
+        first = self.deposit_at_once(lost=True)
+        self.assertEqual(self.deposit_at_once("--again", "0x" + "11" * 32, lost=True), first)
+        self.deposit_at_once("--again", "yes", code=64)
+        self.assertEqual(self.requests(), before + 1)
+        self.assertEqual(self.deposit_at_once("--again", first, lost=True), "")
+        second = self.deposit_at_once("--again", first)
+        self.assertNotIn(second, ("", first))
+        self.assertEqual(self.deposit_at_once("--again", first), second, "even after its result")
+        self.assertEqual(self.requests(), before + 2)
+        self.assertEqual((self.deposit_at_once("--again", second), self.requests()), ("", before + 3))
+
+    def test_a_deposit_that_the_outbox_has_forgotten_is_repeated_only_on_request(self):
+        before = self.requests()
+        self.deposit_at_once(lost=True)
+        outbox, = (self.home / "l1").glob("*-bridge.db")
+        with contextlib.closing(sqlite3.connect(outbox, autocommit=True)) as db:
+            (sent,), = db.execute("DELETE FROM intents RETURNING tx")  # as after 4,096 later ones
+        self.assertEqual((self.deposit_at_once(code=1), self.requests()), ("0x" + sent.hex(), before + 1))
+        self.assertEqual((self.deposit_at_once("--again", sent.hex()), self.requests()), ("", before + 2))
+
+    def test_rewards_do_not_go_to_an_address_without_an_owner(self):
+        claim = self.start("rewards", "claim", "--to", f"0x{4:040x}")
+        self.assertEqual((claim.wait(60), "is a precompile" in claim.text()), (1, True), claim.report())
 
     def test_a_remote_node_does_not_name_the_contract(self):
         """0.0.0.0 is no loopback address, and yet leads to this machine."""
@@ -128,6 +166,9 @@ class SharedAccount(Case):
         for words in ("bridge", "deposit", "1gwei", "--rpc"), ("relay", self.endpoint.url), ("fill",):
             command = self.start(*words, remote, *sender, home=stranger)
             self.assertEqual((command.wait(60), "Add --contract" in command.text()), (64, True), command.report())
+        for more, said in ((), "add --trust-nodes"), (("--trust-nodes",), "offers.toml"):
+            filler = self.start("fill", remote, *sender, "--contract", CHAIN, *more, home=stranger)
+            self.assertEqual((filler.wait(60) == 64, said in filler.text()), (not more, True), filler.report())
         self.assertIn("Add --keys", run(TANDEM, "encrypt", "0x02", "--rpc", remote, *sender, "--home", stranger,
                                         code=64).stderr)
 

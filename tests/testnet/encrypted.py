@@ -99,6 +99,7 @@ class Encrypted(unittest.TestCase):
                        "--home", self.net.folder / "none", code=code, **options)
         self.assertIn("no valid transaction", encrypt("0x02c0", code=64).stderr)
         self.assertIn("takes nonce 0", encrypt(self.signed(4, 0), code=1).stderr)
+        self.assertIn("is a precompile", encrypt(self.signed(5, 0, to=f"0x{4:040x}"), code=1).stderr)
         self.assertIn("another key list", encrypt(self.signed(5, 0), "--keys", "0x" + "00" * 32, code=1).stderr)
         made = encrypt("-", "--json", "--keys", self.rpc("tandem_getEnvelopeKeys")["hash"], "--last-height", 0xabcdef,
                        input=self.signed(5, 0) + "\r\n").json()

@@ -225,6 +225,9 @@ class Walk(unittest.TestCase):
         fast = "--fast", "--fee", "1gwei"
         for text, *words in (("--fee needs --fast", *withdrawal, "--fee", "1gwei"),
                              ("--max-fee needs --fast", *transfer, "--max-fee", "1gwei"),
+                             ("--max-fee needs --fast", *withdrawal, "--max-fee", "1gwei"),
+                             ("--gas-limit needs --force", *withdrawal, "--gas-limit", 50_000),
+                             ("--gas-limit is for ether", "deposit", "1", "--token", a.token, "--gas-limit", 50_000),
                              ("--force exclude", *withdrawal, *fast, "--force"),
                              ("--message exclude", *transfer, *fast, "--message", "x"),
                              ("--filler exclude", *withdrawal, *fast, "--filler", self.url),
@@ -261,6 +264,38 @@ class Walk(unittest.TestCase):
             self.refuses("bars the escrow", "withdraw", "1", "--token", self.mirror, "--fast", "--fee", "0",
                          "--no-wait")
         passed("bad flags, offers, recipients and code are refused, and nothing is sent")
+
+    def recipients(self) -> None:
+        a, b, trust = self.a, self.b, "--trust-recipient"
+        self.refuses("the token itself", "withdraw", "1", "--token", a.token, "--to", a.l2_token)
+        fresh = self.user.create(a.l1, bytecode("TestToken"), [self.user.address])
+        self.refuses("the token itself", "deposit", "1", "--token", fresh, "--no-wait", "--to",
+                     a.l1.address(a.bridge, "l2Token(address)", fresh))
+        on_l1 = stranger(0xc1)
+        with self.code_on_l1(on_l1, REVERTS):
+            for words, text in ((("withdraw",), "refuses ether"), (("withdraw", "--force"), "refuses ether"),
+                                (("deposit",), "has no code where it arrives")):
+                self.refuses(text, *words, "1gwei", "--to", on_l1, "--no-wait")
+                self.bridge(*words, "1gwei", "--to", on_l1, "--no-wait", trust)
+        with self.code_on_l1(on_l1, "0xef0100" + a.bridge[2:]):  # its key can redirect, and has it everywhere
+            for command in "deposit", "withdraw":
+                self.bridge(command, "1gwei", "--to", on_l1, "--no-wait")
+        to = "1gwei", "--to", self.token, "--no-wait"
+        with self.code_on_l1(self.token, "0x"):
+            self.refuses("has no code where it arrives", "withdraw", *to)
+        self.refuses("has no code where it arrives", "transfer", *to, *self.across)
+        self.refuses("no node shows it", "transfer", *to, *self.across[:2])
+        self.refuses("the chain's contract on L1", "transfer", "1gwei", "--to", b.chain, "--no-wait", *self.across)
+        passed("a contract is paid only where it exists and takes the money, or on the sender's word")
+
+    def stored_and_not_sent(self) -> None:
+        words = "bridge", "withdraw", "1gwei", "--to", stranger(0xa8), "--fast", "--no-wait"
+        with Endpoint(self.a.l2.url, lambda asked, _: asked == "eth_estimateGas" and 503) as node:
+            command = self.a.start(*words, "--fee", "1wei", *self.user.flags(), "--rpc", node.url)
+            command.says("no gas estimate")
+            command.stop(signal.SIGKILL)
+        self.assertEqual(self.sent(*words[1:5], "--fee", "2wei")[1].fee, 2)
+        passed("an order that an interrupted command has only stored is made anew")
 
     def filled(self):
         a, b, user = self.a, self.b, self.user
@@ -325,6 +360,7 @@ class Walk(unittest.TestCase):
         self.assertEqual([said["status"], said["filler"].lower(), said["to"].lower(), a.l1.nonce(user.address)],
                          ["filled", self.filler.address, user.address, nonce])
         self.assertEqual(amounts(said), [9799 * 10**14, 201 * 10**14, 9799 * 10**14])
+        self.refuses("the token itself", "claim", self.tokens, "--to", self.mirror)
         old_node = self.node_without_orders()
         self.refuses("lists no orders", "claim", self.plain, rpc=old_node)
         for lie in {"amount": hex(50 * ETHER)}, {"to": heir}, {"type": "token", "token": a.token}:
@@ -393,4 +429,5 @@ if __name__ == "__main__":
     with network(OPTIONS, Pair, proves=False) as pair:
         walk = Walk(pair)
         play(walk.before_the_contracts_exist, walk.export_and_wrap, walk.three_addresses, walk.connect, walk.refusals,
-             walk.filled, walk.unfilled, walk.claims, walk.deliveries, walk.token_returns)
+             walk.recipients, walk.stored_and_not_sent, walk.filled, walk.unfilled, walk.claims, walk.deliveries,
+             walk.token_returns)

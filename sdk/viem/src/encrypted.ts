@@ -25,6 +25,7 @@ import { type ChainClient, hasLocalNode } from "./contracts.js";
 import { type KeyList, encrypt, envelopeBytes, listHash } from "./envelope.js";
 import { TandemError } from "./errors.js";
 import { PATIENCE_MS } from "./follow.js";
+import { checkCall } from "./loss.js";
 import { rpc } from "./rpc.js";
 import { type Call, accountOf, nextNonce } from "./send.js";
 import { afterOwnWrites, inTurn, lagOf, remember, sleep, takeTurn } from "./writes.js";
@@ -104,15 +105,16 @@ export async function encryptTransaction(
       "A remote node could name keys of its own. Give `keys`, the hash from getEnvelopeKeys of a node that you trust.",
     );
   }
+  const serializedTransaction = parameters.serializedTransaction as TransactionSerialized,
+    tx = parseTransaction(serializedTransaction),
+    plaintext = hexToBytes(serializedTransaction);
+  if (tx.to) await checkCall(client, { ...tx, to: tx.to });
   const offer = await getEnvelopeKeys(client),
     { list } = offer,
     chainId = client.chain.id;
   const { payer = signerOf(client), keys = offer.hash, lastHeight = offer.lastHeight } = parameters;
   if (keys.toLowerCase() !== offer.hash)
     throw new TandemError(`The node has another key list, ${offer.hash}. The validators may have changed.`);
-  const serializedTransaction = parameters.serializedTransaction as TransactionSerialized;
-  const tx = parseTransaction(serializedTransaction),
-    plaintext = hexToBytes(serializedTransaction);
   const nonce = await nextNonce(client, payer.address);
   const declarable = (padded: number) => 8n * (21_000n + 38n * BigInt(envelopeBytes(list, padded)));
   const gasMax = min(offer.gasMax, declarable(PADDED_MAX)),

@@ -1,7 +1,7 @@
 // An order of either kind, from a filler's side. The client is the source's.
 import { type Hash, encodeFunctionData } from "viem";
 import { getBlock } from "viem/actions";
-import { type BridgeClient, getDeployed } from "./contracts.js";
+import { type BridgeClient, getDeployed, hasLocalNode } from "./contracts.js";
 import { TandemError } from "./errors.js";
 import type { MessageId } from "./messages.js";
 import { DEADLINE_SECONDS_MIN, type OrderStatus } from "./orders.js";
@@ -24,9 +24,15 @@ export async function getOrderStatus(client: BridgeClient, id: OrderId): Promise
 
 /**
  * Pays the recipient of an `open` order from the account on its destination, and returns the hash there. The payment
- * is lost if the source's block is never proven, and nothing here checks the health of either chain.
+ * is lost if the source's block is never proven, and nothing here checks the health of either chain. The source's
+ * node must be on loopback, or `trusted`.
  */
-export async function fillOrder(client: BridgeClient, parameters: OrderId & SendOptions): Promise<Hash> {
+export async function fillOrder(
+  client: BridgeClient,
+  parameters: OrderId & SendOptions & { trusted?: boolean },
+): Promise<Hash> {
+  if (!(parameters.trusted ?? hasLocalNode(client)))
+    throw new TandemError("A remote node could invent the order. If it is your own, set `trusted`.");
   const { destination } = parameters,
     target = destination ?? client.l1;
   const advance = await getDeployed(client, "advance", client, target),

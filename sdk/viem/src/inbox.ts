@@ -15,17 +15,18 @@ import {
 import { getBalance, getCode, readContract } from "viem/actions";
 import { type BridgeClient, type ChainClient, getContracts } from "./contracts.js";
 import { TandemError } from "./errors.js";
+import { type RecipientOptions, checkCall, checkExistsThere, checkOwned } from "./loss.js";
 import { checkEscape } from "./risks.js";
-import { type Call, type SendOptions, accountOf, estimate, isContractAccount, recipientOf, send } from "./send.js";
+import { type Call, type SendOptions, accountOf, estimate, isContract, recipientOf, send } from "./send.js";
 import { type Asset, checkAmount, checkNotToken, checkNotTwin, isToken, sendWithAllowance } from "./tokens.js";
 import { twinOf } from "./twins.js";
 import { afterOwnWrites, inTurn, recall, remember } from "./writes.js";
 
 /** `maxFee` bounds the wei that a transaction pays the inbox; by default 0.05 ether. */
 export type FeeOptions = SendOptions & { maxFee?: bigint };
-/** `gas` is the limit on L2. With it, no node of L2 is asked, and so none checks the call or its recipient. */
+/** `gas` is the limit on L2. With it, no node of L2 tries the call, and fewer losses are known. */
 export type RequestOptions = FeeOptions & { gas?: bigint };
-export type DepositParameters = Asset & RequestOptions & { to?: Address };
+export type DepositParameters = Asset & RequestOptions & RecipientOptions;
 
 export const Kind = { call: 0, signed: 1, spend: 2, refundable: 3 } as const;
 type Shape = { kind: number; gas: bigint; bytes: number; count?: bigint };
@@ -145,13 +146,16 @@ export async function deposit(client: BridgeClient, parameters: DepositParameter
   const { l1 } = client,
     { token, amount, gas } = parameters,
     id = BigInt(client.chain.id);
-  const { bridge } = await getContracts(client),
+  const contracts = await getContracts(client),
+    { bridge } = contracts,
     to = await recipientOf(l1, parameters.to);
   await checkNotToken(client, token, to);
   // A deposit of ether comes from the sender's own account, which an existing twin credits.
   if (isToken(token) || (isAddressEqual(to, twinOf(zeroAddress).address) && !(await getCode(client, { address: to }))))
     await checkNotTwin(client, token, to);
+  checkOwned(contracts, to);
   await Promise.all([checkAmount(l1, parameters), checkEscape(client), gas ?? checkRecipientOnL2(client, to)]);
+  await checkExistsThere(l1, client, parameters);
   if (!isToken(token)) {
     const call = { to, value: amount };
     return submit(client, Kind.call, gas ?? (await l2Gas(client, call, true)), call, parameters);
@@ -163,8 +167,9 @@ export async function deposit(client: BridgeClient, parameters: DepositParameter
 
 /** Calls as the L1 client's account on L2, and takes `value` from its balance there. */
 export async function forceCall(client: BridgeClient, parameters: Call & RequestOptions): Promise<Hash> {
-  if (await isContractAccount(client.l1))
+  if (await isContract(client.l1))
     throw new TandemError("Your account is a contract, whose calls would come from its alias on L2.");
+  await checkCall(client, parameters);
   const { to, value = 0n, data = "0x", gas = await l2Gas(client, parameters, false) } = parameters;
   return submit(
     client,
@@ -181,9 +186,10 @@ export async function forceTransaction(
   parameters: { serializedTransaction: Hex } & FeeOptions,
 ): Promise<Hash> {
   const data = parameters.serializedTransaction,
-    { chainId, to, r } = parseTransaction(data);
+    { chainId, to, r, value, data: input } = parseTransaction(data);
   // Without a chain id anybody could repeat a call on other chains. Keyless creations rely on that.
   if (!r || (chainId === undefined ? to : chainId !== client.chain.id))
     throw new TandemError(`That is no signed transaction of chain ${client.chain.id}.`);
+  if (to) await checkCall(client, { to, value, data: input });
   return submit(client, Kind.signed, 0n, { to: zeroAddress, data }, parameters);
 }

@@ -11,6 +11,7 @@ export type { OrderId } from "./fills.js";
 export { type FollowParameters, type Followed, followTransaction } from "./follow.js";
 export type { DepositTransaction, TandemBlock, TandemReceipt, TandemTransaction } from "./formatters.js";
 export type { DepositParameters, FeeOptions, RequestOptions } from "./inbox.js";
+export type { RecipientOptions } from "./loss.js";
 export type { BatchStage, ListParameters, MessageId, MessageProof, Progress } from "./messages.js";
 export type { Mirror, MirrorOrigin, WrapParameters } from "./mirrors.js";
 export { type Offer, type OffersParameters, bestOffer } from "./offers.js";

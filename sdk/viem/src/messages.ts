@@ -1,7 +1,7 @@
 // A message's way to L1, which withdrawals, refunds and transfers share.
 import { type Address, type ContractFunctionArgs, type Hash, toHex } from "viem";
 import { getBlock, readContract } from "viem/actions";
-import type { bridgeAbi } from "./abi.js";
+import { type bridgeAbi, messageHubAbi } from "./abi.js";
 import { type BridgeClient, type ChainClient, getContracts, getCouncil } from "./contracts.js";
 import { TandemError } from "./errors.js";
 import { type RpcMessage, type RpcOrder, type RpcPlace, rpc, showsOrders } from "./rpc.js";
@@ -34,6 +34,18 @@ export const hashOf = (id: MessageId): Hash | undefined => ("batch" in id ? unde
 export function proofOf({ proof }: { proof?: MessageProof }): MessageProof {
   if (!proof) throw new TandemError("Its batch is not settled yet.", "MessageNotFinal");
   return proof;
+}
+
+/** The contracts record a message only by its place, at which a node could show any other. */
+export async function checkProof(
+  client: BridgeClient,
+  { batch, index, sender, payload, path }: MessageProof,
+): Promise<void> {
+  const { l1 } = client,
+    address = await readContract(l1, { ...(await getContracts(client)).bridge, functionName: "messageHub" }),
+    args = [BigInt(client.chain.id), batch, index, sender, payload, path] as const;
+  if (!(await readContract(l1, { address, abi: messageHubAbi, functionName: "contains", args })))
+    throw new TandemError("L1 has another message than the node shows. Use another node.");
 }
 
 /** Seconds until L1 finalizes a block, by default the newest, if it keeps its pace. */

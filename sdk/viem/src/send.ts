@@ -37,15 +37,15 @@ export function accountOf(client: ChainClient): Account {
 }
 
 /** Only a key has the same address on every chain, also with EIP-7702 code. */
-export async function isContractAccount(client: ChainClient): Promise<boolean> {
-  const code = await getCode(client, { address: accountOf(client).address });
+export async function isContract(client: ChainClient, address = accountOf(client).address): Promise<boolean> {
+  const code = await getCode(client, { address });
   return code !== undefined && !code.startsWith("0xef0100");
 }
 
 /** Of money that leaves `source`. */
 export async function recipientOf(source: ChainClient, to?: Address): Promise<Address> {
   if (to === zeroAddress) throw new TandemError("Money for the zero address would be lost.");
-  if (!to && (await isContractAccount(source))) {
+  if (!to && (await isContract(source))) {
     throw new TandemError(
       "Name the recipient: your account is a contract, whose address may be somebody else's on the other chain.",
     );

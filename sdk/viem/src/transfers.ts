@@ -1,13 +1,24 @@
 // Between the chains of one bridge. The client is always the source's.
-import { type Address, type Hash, type Hex, encodeFunctionData, isAddressEqual, zeroAddress, zeroHash } from "viem";
+import {
+  type Address,
+  type Hash,
+  type Hex,
+  encodeFunctionData,
+  encodePacked,
+  isAddressEqual,
+  zeroAddress,
+  zeroHash,
+} from "viem";
 import { getBlock, getCode, readContract } from "viem/actions";
 import { type BridgeClient, getContracts, getDeployed } from "./contracts.js";
 import { NotInBlockError, TandemError } from "./errors.js";
 import { type FeeOptions, bridgeRequest, checkRecipientOnL2, feeBudget } from "./inbox.js";
 import { despiteLag } from "./lag.js";
+import { type RecipientOptions, checkExistsThere } from "./loss.js";
 import {
   type MessageId,
   type MessageStatus,
+  checkProof,
   hashOf,
   messageStatus,
   paramsOf,
@@ -18,6 +29,7 @@ import {
   DEADLINE_SECONDS,
   FILLED_DEADLINE_SECONDS_MIN,
   type FastOptions,
+  type Order,
   type OrderStatus,
   type RepaymentOptions,
   forRecipient,
@@ -34,9 +46,9 @@ import type { ClaimOptions } from "./withdrawals.js";
 import { onceShown } from "./writes.js";
 
 export type TransferParameters = Asset &
-  SendOptions & {
+  SendOptions &
+  RecipientOptions & {
     destination: BridgeClient;
-    to?: Address;
     /** For the recipient's `receiveMessage`: up to 1,024 bytes. With one, an amount of ether may be 0. */
     message?: Hex;
     /** Seconds in which it can be delivered; by default 30 days. */
@@ -70,6 +82,8 @@ export async function transferToChain(client: BridgeClient, parameters: Transfer
   const to = await recipientOf(client, parameters.to);
   await checkNotTwin(client, token, to);
   await Promise.all([checkEscape(destination), checkRecipientOnL2(destination, to), checkNotToken(client, token, to)]);
+  // With a message, a transfer to an address without code comes back.
+  if (message === "0x") await checkExistsThere(client, destination, parameters);
   if (amount !== 0n || message === "0x") await checkAmount(client, { token: await l2TokenOf(client, token), amount });
   const completeOrder = fast && (await prepareOrder(client, destination, { token, amount, to, fast })),
     order = await completeOrder?.(),
@@ -95,10 +109,39 @@ export async function getTransferDestination(client: BridgeClient, id: MessageId
   return Number((await readTransfer(client, id)).destination);
 }
 
+type Listed = Awaited<ReturnType<typeof readTransfer>>;
+
+/** The destination pays by the payload alone (Transfer.sol), so that must be the transfer and the order as reported. */
+async function checkPayload(client: BridgeClient, listed: Listed, order?: Order): Promise<void> {
+  if (!listed.proof) return;
+  const { advance, l2Bridge } = await getContracts(client),
+    { destination, token, amount, sender } = order ?? { ...listed, sender: listed.from };
+  const payload = encodePacked(
+    ["uint8", "uint64", "address", "uint256", "uint256", "address", "address", "uint64", "bytes"],
+    [
+      4,
+      BigInt(destination),
+      token ?? zeroAddress,
+      BigInt(amount),
+      BigInt(listed.total),
+      sender,
+      order ? advance.address : listed.to,
+      BigInt(listed.deadline),
+      order ? messageOf(order) : listed.message,
+    ],
+  );
+  if (
+    !isAddressEqual(listed.proof.sender, l2Bridge.address) ||
+    listed.proof.payload.toLowerCase() !== payload.toLowerCase() ||
+    (order && order.source !== BigInt(client.chain.id))
+  )
+    throw new TandemError("The node describes another payment than the transfer's proof makes. Use another node.");
+}
+
 async function standardStatus(
   client: BridgeClient,
   destination: BridgeClient,
-  message: Awaited<ReturnType<typeof readTransfer>>,
+  message: Listed,
 ): Promise<TransferStatus> {
   const token = message.token ?? zeroAddress,
     source = BigInt(client.chain.id),
@@ -111,6 +154,9 @@ async function standardStatus(
     to: message.to,
   };
   if (stage !== "settled") return { ...status, stage, isLowerBound: true };
+  // The node may have answered before the batch ended.
+  if (!status.proof) return { ...status, stage: "proven", isLowerBound: true };
+  await checkProof(client, { ...status.proof, index: BigInt(message.index) });
   const { bridge, l2Bridge } = await getContracts(client),
     total = BigInt(message.total),
     deadline = BigInt(message.deadline);
@@ -140,10 +186,12 @@ export async function getTransferStatus(client: BridgeClient, id: TransferId): P
     message = await readTransfer(client, id),
     target = Number(message.destination);
   if (target !== destination.chain.id) throw new TandemError(`That transfer goes to chain ${target}.`);
+  await checkPayload(client, message);
   // The delivery clears the payee. Read in this order, a filled order never looks unfilled in between.
   const record = message.order && (await readOrder(client, destination, message.order)),
     status = await standardStatus(client, destination, message);
   if (!record) return status;
+  await checkPayload(client, message, record);
   const order = { ...record, deadline: BigInt(message.deadline) };
   if (status.stage === "delivered") Object.assign(order, { stage: "settled", secondsLeft: 0 });
   const own = { ...status, to: order.recipient, amount: order.arrives, order };

@@ -9,15 +9,16 @@ import {
   zeroAddress,
 } from "viem";
 import { getBlockNumber, getGasPrice, readContract } from "viem/actions";
-import { messageHubAbi, systemBridgeAbi } from "./abi.js";
+import { systemBridgeAbi } from "./abi.js";
 import { type BridgeClient, SYSTEM_BRIDGE, getContracts, getDeployed } from "./contracts.js";
 import { NotInBlockError, TandemError } from "./errors.js";
 import { type RequestOptions, forceCall } from "./inbox.js";
 import { despiteLag } from "./lag.js";
+import { type RecipientOptions, checkExistsThere, checkTakesEther } from "./loss.js";
 import {
   type MessageId,
-  type MessageProof,
   type MessageStatus,
+  checkProof,
   hashOf,
   messageStatus,
   paramsOf,
@@ -55,7 +56,7 @@ import {
 import { onceShown } from "./writes.js";
 
 /** `token` is its address on L1. `fast` lets a filler pay the recipient at once, for a fee; see `bestOffer`. */
-export type WithdrawParameters = Asset & SendOptions & { to?: Address; fast?: FastOptions };
+export type WithdrawParameters = Asset & SendOptions & RecipientOptions & { fast?: FastOptions };
 export type WithdrawalId = MessageId & RepaymentOptions;
 export type ClaimStatus = MessageStatus<"claimable" | "claimed">;
 /**
@@ -130,6 +131,8 @@ export async function withdraw(client: BridgeClient, parameters: WithdrawParamet
   await checkAmount(client, { token, amount });
   const to = await recipientOf(client, parameters.to),
     standard = await withdrawalCall(client, parameters, to);
+  await checkExistsThere(client, client.l1, parameters);
+  if (!fast && !isToken(token)) await checkTakesEther(client, parameters);
   if (!fast) return send(client, "withdrawal", standard, parameters);
   await checkRecipientOnL1(client, to);
   const { advance } = await getContracts(client),
@@ -146,19 +149,11 @@ export async function forceWithdrawal(
   parameters: WithdrawParameters & RequestOptions & { fast?: undefined },
 ): Promise<Hash> {
   if (parameters.fast) throw new TandemError("A forced withdrawal cannot be fast. Leave out fast, or use withdraw.");
-  return forceCall(client, {
-    ...parameters,
-    ...(await withdrawalCall(client, parameters, await recipientOf(client.l1, parameters.to))),
-  });
-}
-
-/** L1 records a claim only by its place, at which a node could show any message. */
-async function checkProof(client: BridgeClient, { batch, index, sender, payload, path }: MessageProof): Promise<void> {
-  const { l1 } = client,
-    address = await readContract(l1, { ...(await getContracts(client)).bridge, functionName: "messageHub" }),
-    args = [BigInt(client.chain.id), batch, index, sender, payload, path] as const;
-  if (!(await readContract(l1, { address, abi: messageHubAbi, functionName: "contains", args })))
-    throw new TandemError("L1 has another message than the node shows. Use another node.");
+  const call = await withdrawalCall(client, parameters, await recipientOf(client.l1, parameters.to));
+  // The way out must not depend on a node.
+  if (parameters.gas === undefined) await checkExistsThere(client, client.l1, parameters);
+  if (!isToken(parameters.token)) await checkTakesEther(client, parameters);
+  return forceCall(client, { ...parameters, ...call });
 }
 
 export async function claimStatus(client: BridgeClient, message: RpcMessage, token: Address): Promise<ClaimStatus> {

@@ -132,6 +132,7 @@ for (const pay of [
 const serializedTransaction = await account.signTransaction({ ...fees, to: called });
 await assert.rejects(client.encryptTransaction({ serializedTransaction, keys: zeroHash }), /another key list/);
 await assert.rejects(client.encryptTransaction({ serializedTransaction }), /needs nonce/);
+await assert.rejects(client.sendEncryptedTransaction({ to: l2Bridge.address, value: 1n, gas: 21_000n }), /be lost/);
 console.log("encrypted");
 
 // ---- volition

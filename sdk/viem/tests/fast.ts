@@ -18,7 +18,9 @@ import {
   InvalidInputRpcError,
   createWalletClient,
   custom,
+  encodeFunctionData,
   encodePacked,
+  erc20Abi,
   maxUint64,
   parseAbi,
   parseEther,
@@ -169,12 +171,46 @@ const impostor = await connect({ chain: { ...client.chain, id: l1.chain.id }, l1
 await assert.rejects(impostor.getMirror({ token: own }), /has L1's chain id/);
 const released = altered(client, "tandem_l1Contracts", (answer: object) => ({ ...answer, advance: undefined }));
 await assert.rejects(released.withdraw({ amount, fast }), /too old/);
+const precompile = toHex(4, { size: 20 }),
+  gas = 100_000n,
+  withdrawing = (to: Address) => encodeFunctionData({ ...l2Bridge, functionName: "withdraw", args: [token, to, 1n] }),
+  paying = (to: Address) => encodeFunctionData({ abi: erc20Abi, functionName: "transfer", args: [to, 1n] });
+for (const call of [
+  { to: precompile, value: 1n },
+  { to: lockbox.address, value: 1n },
+  { to: l2, data: paying(l2Bridge.address) },
+  { to: l2, data: paying((await client.getTwin({ token: l2 })).address) },
+  { to: l2Bridge.address, data: withdrawing(l2) },
+  { to: l2Bridge.address, data: withdrawing(bridge.address) },
+]) {
+  const signed = await client.account.signTransaction({ ...call, chainId: client.chain.id, gas, maxFeePerGas: 1n });
+  await assert.rejects(client.forceCall({ ...call, gas }), /be lost/);
+  await assert.rejects(client.forceTransaction({ serializedTransaction: signed }), /be lost/);
+  await assert.rejects(client.encryptTransaction({ serializedTransaction: signed }), /be lost/);
+}
+for (const forced of [client.deposit, client.forceWithdrawal])
+  await assert.rejects(forced({ amount, gas, to: precompile }), /a precompile/);
+for (const withdraw of [client.withdraw, client.forceWithdrawal])
+  await assert.rejects(withdraw({ amount, to: ownOnL1 }), /refuses ether/);
+const wallet = { amount: 1n, to: someone() },
+  onSource = withCode(client, wallet.to, "0x00");
+await assert.rejects(onSource.withdraw(wallet), /has no code on/);
+await assert.rejects(onSource.transferToChain({ ...wallet, destination }), /has no code on/);
+await assert.rejects(withCode(client, ownOnL1, "0x").deposit({ ...wallet, to: ownOnL1 }), /has no code on/);
 assert.equal(await client.getTransactionCount(client.account), nonce);
+await onSource.withdraw({ ...wallet, trustRecipient: true });
+await withCode(client, wallet.to, `0xef0100${own.slice(2)}`).withdraw(wallet);
+await client.withdraw({ ...wallet, to: ownOnL1, trustRecipient: true });
 console.log("refusals");
 
 // ---- filled orders, in ether at an offer's fee and in a token
 const to = someone(),
-  filled = [];
+  filled = [],
+  remoteFiller = createWalletClient({
+    account: filler.account,
+    chain: { ...filler.chain, rpcUrls: { default: { http: ["https://node.test"] } } },
+    transport: custom(filler),
+  }).extend(tandemActions({ l1: filler.l1 }));
 for (const [asset, assetOnL2, price] of [
   [undefined, undefined, offer],
   [token, l2, fast],
@@ -186,7 +222,11 @@ for (const [asset, assetOnL2, price] of [
     const { stage, arrives } = await client.getOrderStatus(id);
     assert.deepEqual([stage, arrives], ["open", amount - price.fee]);
   }
-  const fills = [await filler.fillOrder({ ...transfer, destination: fillerThere }), await filler.fillOrder(withdrawal)];
+  await assert.rejects(remoteFiller.fillOrder(withdrawal), /could invent the order/);
+  const fills = [
+    await filler.fillOrder({ ...transfer, destination: fillerThere }),
+    await remoteFiller.fillOrder({ ...withdrawal, trusted: true }),
+  ];
   await assert.rejects(filler.fillOrder(withdrawal), { revert: "OrderUsed" });
   await has(destination, to, amount - price.fee, assetOnL2);
   await has(l1, to, amount - price.fee, asset);
@@ -252,6 +292,7 @@ await assert.rejects(filler.fillOrder({ ...short, destination: fillerThere }), /
 // Nodes refuse a fee above the amount, so such an order comes only through L1.
 const dear = altered(client, "tandem_getTransfer", (one: { order: object }) => ({
   ...one,
+  proof: null,
   order: { ...one.order, fee: toHex(2n * amount) },
 }));
 assert.equal((await dear.getTransferStatus(endless)).amount, 0n);
@@ -282,6 +323,20 @@ console.log("waiting for the proof");
 
 await client.waitForWithdrawal(standard);
 const { batch: firstBatch } = await client.waitForTransfer({ ...lasting[0]!, repayment: true, until: ["relayable"] });
+type Shown = { order: object; proof: object };
+const lies: [(shown: Shown) => object, RegExp][] = [
+  [() => ({ order: undefined, to }), /another payment/],
+  [() => ({ order: undefined, amount: toHex(2n * amount) }), /another payment/],
+  [({ order }) => ({ order: { ...order, recipient: to } }), /another payment/],
+  [({ proof }) => ({ proof: { ...proof, sender: to } }), /another payment/],
+  [() => ({ index: "0x7f" }), /L1 has another message/],
+];
+for (const [lie, refusal] of lies) {
+  const liar = altered(client, "tandem_getTransfer", (shown: Shown) => ({ ...shown, ...lie(shown) }));
+  await assert.rejects(liar.getTransferStatus(lasting[0]!), refusal);
+}
+const unproving = altered(client, "tandem_getTransfer", (shown: Shown) => ({ ...shown, proof: null }));
+assert.equal((await unproving.getTransferStatus({ ...lasting[0]!, repayment: true })).stage, "proven");
 lasting.push(await sendCopy());
 assert.deepEqual(await areFilled(lasting), [true, false, false], "a copy in a later batch");
 const young = altered(client, "tandem_getBatch", (batch, [number]: [Hash]) => {
