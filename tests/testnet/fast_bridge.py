@@ -142,7 +142,8 @@ class Walk(unittest.TestCase):
         self.assertEqual((equipped["advance"].lower(), equipped["lockbox"].lower()), (self.advance, self.lockbox))
         for said, text in (({"eth_getCode": RETURNS_TRUE}, "is not that on L1"),
                            ({"eth_getCode": "0x", "eth_getTransactionCount": "0x1"}, "has failed there"),
-                           ({"eth_getCode": "0x", "eth_estimateGas": hex(100_001)}, "has too little gas")):
+                           ({"eth_getCode": "0x", "eth_getTransactionCount": "0x0", "eth_estimateGas": hex(100_001)},
+                            "has too little gas")):
             with Endpoint(self.a.l2.url, lambda asked, _: asked in said and {"result": said[asked]}) as node:
                 command = self.a.start("chain", "equip", *self.other.flags(), "--rpc", node.url)
                 self.assertIn(text, command.result(1, 30)["error"])

@@ -55,7 +55,8 @@ async function checkBridgeCall(client: BridgeClient, contracts: Contracts, data:
   const [token, to] = call.functionName === "send" ? [call.args[1], call.args[2]] : call.args;
   await checkNotToken(client, token, to);
   await checkNotTwin(client, token, to);
-  const isOrder = call.functionName === "send" && isAddressEqual(to, contracts.advance.address) && call.args[4] !== "0x";
+  const isOrder =
+    call.functionName === "send" && isAddressEqual(to, contracts.advance.address) && call.args[4] !== "0x";
   if (!isOrder) checkOwned(contracts, to, call.functionName === "withdraw");
 }
 
