@@ -509,8 +509,7 @@ static void *work(void *self)
     bool has_served;
 
     while ((err = serve(w, &has_served, &error)) == TD_E_RANGE && has_served) {
-        prover_warn(w->c, NODE_T_JOBS_AWAY, "the job store is gone; opening it anew", 0,
-                    error.text);
+        (void)try_again(w, TD_E_BUSY, &error);
         if ((w->code = open_store(w)) != NODE_EXIT_OK)
             break;
     }

@@ -75,8 +75,9 @@ class Init(Case):
         self.assertExit(0, "init", "--home", name)
         path = self.folder / name / "tandem.toml"
         text = self.assertExit(0, "config", "defaults").stdout
-        for line, then in ((r"# Each value in this file.*", ""), ("device_memory = .*", ""), ("in_flight = .*", "in_flight = 4"),
-                           ("tx_fee_cap_gwei = .*", "tx_fee_cap_gwei = 0"), ("max_peers = .*", "max_peers = 77")):
+        for line, then in ((r"# Each value in this file.*", ""), ("device_memory = .*", ""),
+                           ("in_flight = .*", "in_flight = 4"), ("tx_fee_cap_gwei = .*", "tx_fee_cap_gwei = 0"),
+                           ("max_peers = .*", "max_peers = 77")):
             text = re.sub(f"(?m)^{line}", then, text)
         path.write_text(text)
         return path

@@ -213,7 +213,7 @@ class Fleet(unittest.TestCase):
         self.assertEqual(set(re.findall(r"tandem_\w+", str(dashboard))), {name.split("{")[0] for name in metrics()})
 
         SERVER.sql("DROP SCHEMA tandem_jobs CASCADE")
-        until("the worker opens the store anew", lambda: "the job store is gone" in self.log("a"))
+        until("the worker opens the store anew", lambda: "does not exist" in self.log("a"))
         self.add(1)
         until("it takes the new job", lambda: self.holders() == {"a": 1})
 
