@@ -7,7 +7,7 @@ import sys
 import tarfile
 import urllib.parse
 
-from tests.lib.cli import ALICE, BINARY, NEW, Case
+from tests.lib.cli import ALICE, BINARY, BOB, NEW, Case
 from tests.lib.counted import run_counted
 from tools.lib import ports
 from tools.lib.process import Process
@@ -107,7 +107,7 @@ class Secrets(Case):
         servers, home = ports.listening(), self.folder / "v"
         self.assertExit(0, *NEW, "--l1-chain-id", "31337", "--deployer", ALICE, "profile=single")
         self.register("v", *ports.flags(servers), "--storage.min_free_bytes=0", "--prover.mode=off", "--log.file=log",
-                      "--log.level=debug", f"--l1.beacon={self.url}", f"--da.members={self.url}")
+                      "--log.level=debug", f"--l1.beacon={self.url}", f"--da.members={self.url}", "--owner", BOB)
         self.assertEqual((home / "tandem.toml").stat().st_mode & 0o007, 0)
         self.assertExit(0, "genesis", "add-validator", "v/registration.json")
         self.clean("init", "--home", "v", "--genesis", "genesis.json", "--l1", self.url)

@@ -82,7 +82,7 @@ class MockProofs(unittest.TestCase):
     def test_4_it_resumes_with_mock_proofs_on_other_ports(self):
         net, before = self.four, self.four.base
         net.testnet("down")
-        older_l1 = (net.folder / "l1/state.json").read_bytes()
+        older_l1 = (net.dir / "l1/state.json").read_bytes()
         saved = json.loads(older_l1)["best_block_number"]
         self.assertIs(net.testnet("status", "--json", code=1).json()["running"], False)
         for options, why in ((("--chain-id", 4243), "the chain id 4242"), (("--accounts", 11), "12 accounts"),
@@ -98,9 +98,9 @@ class MockProofs(unittest.TestCase):
         wait_for("a block names a new one of L1", lambda: int(net.l2.block()["tandem"]["l1Block"], 16) > saved)
         net.testnet("down")
         # As a kill leaves it: L1 saves its state only once a minute.
-        (net.folder / "l1/state.json").write_bytes(older_l1)
+        (net.dir / "l1/state.json").write_bytes(older_l1)
         self.assertRegex(net.testnet("up", "--detach", code=82).stderr, r"(?s)took as final.*--fresh")
-        (net.folder / "l1/state.json").write_bytes(older_l1[:len(older_l1) // 2])
+        (net.dir / "l1/state.json").write_bytes(older_l1[:len(older_l1) // 2])
         self.assertRegex(net.testnet("up", "--detach", code=69).stderr, r"(?s)L1 ended.*--fresh")
 
     def test_5_a_transfer_reaches_the_second_chain(self):

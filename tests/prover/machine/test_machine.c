@@ -8,6 +8,7 @@
 #include "base/host/mem.h"
 #include "prover/air/check.h"
 #include "prover/machine/cpu.h"
+#include "prover/machine/decode.h"
 #include "tests/prover/isa.h"
 #include "tests/prover/victim.h"
 
