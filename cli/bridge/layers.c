@@ -57,7 +57,8 @@ bool bridge_try_ether(struct l1_session *s, struct l1_rpc *rpc, const struct td_
                       const struct l1_call *call, char why[SESSION_LINE_BYTES])
 {
     char sender[TD_ADDR_TEXT_BYTES], to[TD_ADDR_TEXT_BYTES], value[TD_QUANTITY_TEXT_BYTES];
-    char data[2u * (L1_ABI_SELECTOR + NODE_ORDER_BYTES) + sizeof "0x"], params[sizeof data + 400u];
+    char data[(size_t)2 * (L1_ABI_SELECTOR + NODE_ORDER_BYTES) + sizeof "0x"],
+        params[sizeof data + 400u];
     json_t *answer;
     TD_ASSERT(td_hex_encode(data, sizeof data, TD_HEX_PREFIXED, call->data.ptr, call->data.len) ==
               TD_OK);

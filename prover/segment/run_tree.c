@@ -4,7 +4,7 @@
 
 #define BLOCK_LEVELS 4u
 #define BLOCK_LINES (1u << BLOCK_LEVELS)
-#define BLOCK_BYTES (BLOCK_LINES * PRV_LINE_BYTES)
+#define BLOCK_BYTES ((size_t)BLOCK_LINES * PRV_LINE_BYTES)
 #define BLOCKS (PRV_TREE_LINES / BLOCK_LINES) /* also the index of block 0 */
 #define BATCH_BLOCKS 32u                      /* hashed at once: every level fills the lanes */
 #define BATCH_LINES ((size_t)BATCH_BLOCKS * BLOCK_LINES)

@@ -152,7 +152,8 @@ FOR_EARLIER_RELEASES = [
     Rule("`limit` of step logs", ANY, "options: limit", "result.structLogs", lambda found: len(found.ours) == 3),
     Rule("`disableMemory`, `disableReturnData`", ANY, "options: disable(Memory|ReturnData)",
          "result.structLogs.(memory|returnData)", lambda found: found.theirs == ABSENT),
-    accepted("a transaction without chain id or tip", SEND, "unprotected|tip 0", "replay-protected|below minimum"),
+    accepted("a transaction without chain id", SEND, "unprotected", "replay-protected"),
+    accepted("a transaction without tip", SEND, "tip 0", "below minimum"),
     accepted("the cap on a fee", SEND, "only the fee cap above 1 ether", "configured cap"),
     refused_otherwise("a timeout in hex", f"{SEND}Sync", "timeout in hex", "not processed in 100 ms"),
 ]

@@ -41,7 +41,7 @@ static void begin(uint32_t validators, uint32_t batch_blocks, uint64_t capacity)
                                                       .batch_blocks = batch_blocks,
                                                       .version = 2,
                                                       .contract = {{0xc0}}});
-    bed.genesis->development = false;
+    bed.genesis->development = validators == 1; /* else it would need a follower */
     for (uint32_t i = 0; i < SHELL_BED_NODES; i++)
         l1_registry_init(&l1[i], &bed);
     for (uint32_t i = 0; i < SHELL_BED_NODES; i++) {
@@ -233,7 +233,7 @@ Test(shell_backlog, a_validator_from_a_snapshot_waits_until_that_is_proven)
     cr_expect_eq(state(1), NODE_BACKLOG_UNCOUNTED);
     bed.genesis->development = true;
     cr_expect_eq(state(1), NODE_BACKLOG_OPEN);
-    bed.genesis->development = false;
+    bed.genesis->development = validators == 1; /* else it would need a follower */
     finalize(1, height / 4u, AMPLE);
     cr_expect_eq(state(1), NODE_BACKLOG_OPEN);
 }

@@ -53,8 +53,9 @@ class LightClient(unittest.TestCase):
             said = check_light_client(net, [store, net.accounts[0].address, FRIEND, PAYEE], lies=False,
                                       transactions=sent)
             # 40,000 empty logs, which exceed an answer in their usual form.
-            noisy = net.l2("eth_sendRawTransaction", key.signed(unsigned(
-                net.l2.nonce(key.address), None, 0, 16_700_000, data=bytes.fromhex("619c405b5f5fa0600190038060035700"))))
+            code = bytes.fromhex("619c405b5f5fa0600190038060035700")
+            noisy = net.l2("eth_sendRawTransaction",
+                           key.signed(unsigned(net.l2.nonce(key.address), None, 0, 16_700_000, data=code)))
             block = until("its block", lambda: net.l2("eth_getTransactionByHash", noisy)["blockNumber"])
             self.assertEqual([len(one["logs"]) for one in net.l2("tandem_getReceiptPage", block, "0x0")], [40_000])
             self.assertEqual(net.l2("tandem_getReceiptPage", block, "0x1"), [])

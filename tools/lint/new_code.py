@@ -30,7 +30,7 @@ SLOW_CHECKS = "-bugprone-*,-cert-*,cert-dcl16-c,-clang-analyzer-optin.*"
 TENTH = "max-nodes=22500"
 # The analyzer's own solver does no arithmetic, so it reports paths on which 4 * n is 0 and n is not. Z3 drops those.
 REFUTATION = "crosscheck-with-z3=true"
-IMPORTED_FROM_ROOT = ["testnet/l1/geth", "tools/check", "tools/lib"]
+IMPORTED_FROM_ROOT = ["testnet/l1/geth", "tools", "tools/check", "tools/lib"]
 SHELL = re.compile(rb"#!.*\b(ba|da)?sh\b")
 # $0 is tandem, which generates the headers that the kit's file $1 may include. They look for ../tandem_abi.h.
 TIDY_SDK = """folder=$(mktemp -d); trap 'rm -r "$folder"' EXIT; cp sdk/*.idl sdk/examples/*.idl "$folder"

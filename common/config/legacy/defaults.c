@@ -61,7 +61,8 @@ static void comment_out(char *text, uint32_t line)
     for (uint32_t i = 1; i < line; i++)
         at = strchr(at, '\n') + 1;
     memmove(at + 2, at, strlen(at) + 1);
-    memcpy(at, "# ", 2);
+    at[0] = '#';
+    at[1] = ' ';
     if (!parse(&rest, td_bytes_of_text(text)))
         memmove(at, at + 2, strlen(at + 2) + 1);
     node_config_reset(&rest);
@@ -78,7 +79,7 @@ char *node_config_migrate(struct td_bytes text)
     node_config_reset(&file);
     if (count < LISTED_MIN)
         return nullptr;
-    const size_t room = text.len + 2 * count + sizeof "\n" NODE_CONFIG_MARK "\n";
+    const size_t room = text.len + (size_t)2 * count + sizeof "\n" NODE_CONFIG_MARK "\n";
     char *migrated = calloc(room, 1);
     TD_ASSERT(migrated != nullptr);
     memcpy(migrated, text.ptr, text.len);
