@@ -29,7 +29,7 @@ KINDS = {
     "lookup": ((True, NULL, NULL, PRUNED), {
         "eth_getBlockReceipts": [B], "debug_getRawHeader": [B], "debug_getRawBlock": [B], "debug_getRawReceipts": [B],
         "erigon_getHeaderByNumber": [B], "ots_getBlockDetails": [B], "ots_getBlockTransactions": [B, 0, 10],
-        "tandem_getFinality": [B]}),
+        "tandem_getFinality": [B], "tandem_getReceiptPage": [B, "0x0"]}),
     "lookup by number": ((False, NULL, BAD, PRUNED), {
         "eth_getBlockByNumber": [B, False], "eth_getHeaderByNumber": [B], "eth_getUncleCountByBlockNumber": [B],
         "eth_getBlockTransactionCountByNumber": [B], "eth_getRawTransactionByBlockNumberAndIndex": [B, "0x0"],

@@ -230,10 +230,11 @@ Test(shell_backlog, a_validator_from_a_snapshot_waits_until_that_is_proven)
     bed.node[1].follower = false;
     shell_bed_start(&bed, 1);
     finalize(1, height / 4u - 1u, AMPLE);
+    bed.genesis->development = false;
     cr_expect_eq(state(1), NODE_BACKLOG_UNCOUNTED);
     bed.genesis->development = true;
     cr_expect_eq(state(1), NODE_BACKLOG_OPEN);
-    bed.genesis->development = validators == 1; /* else it would need a follower */
+    bed.genesis->development = false;
     finalize(1, height / 4u, AMPLE);
     cr_expect_eq(state(1), NODE_BACKLOG_OPEN);
 }

@@ -269,7 +269,7 @@ function testLies() {
       }
     }
     for (const method of [BLOCK, RECEIPTS]) {
-      chain.hooks = { [method]: () => null };
+      chain.hooks = { [method]: () => null, tandem_getReceiptPage: () => null };
       await refuses(client.getLogs({ fromBlock: 2n }), /lacks block 2/);
     }
   });
