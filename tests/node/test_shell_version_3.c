@@ -81,11 +81,11 @@ static int pragma(const char *sql)
 Test(shell_version_3, the_database_is_release_0_2_s_until_the_raise)
 {
     struct node_shell_error e;
-    begin(1, false, 2);
+    begin(2, false, 2);
     pass_blocks(40);
     cr_expect_eq(bed.node[0].shell->stats.upgrade, NODE_UPGRADE_L1_MISSING);
     cr_expect_eq(pragma("PRAGMA user_version"), 2);
-    l1[0].listed = 3;
+    l1[0].listed = l1[1].listed = 3;
     await_raise();
     shell_bed_stop(&bed, 0);
     cr_expect_eq(pragma("PRAGMA user_version"), 3);
