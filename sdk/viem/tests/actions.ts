@@ -108,6 +108,9 @@ const forced = await client.waitForRequest({
 });
 for (const hash of requests) assert.equal((await client.getRequestStatus({ hash })).stage, "executed");
 for (const address of [payer.address, called, signed]) await arrives(address, client);
+const listed = async (address: Address) => (await client.listDeposits({ address })).ids.map(({ hash }) => hash);
+assert.deepEqual(await listed(called), requests.slice(-1));
+assert.ok((await listed(account.address)).includes(requests.at(-2)!), "a token's deposit is found by its sender");
 await assert.rejects(client.waitForRequest({ hash: FAILED }), /refundDeposit pays it back/);
 await assert.rejects(client.refundDeposit({ hash: requests[2]! }), /nothing to refund/);
 console.log("requests");
