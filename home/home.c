@@ -575,8 +575,39 @@ enum td_error node_home_guard_rebind(const char *path, const struct td_addr *val
                : store_guard_rebind(path, &identity, empty_record(record, true), dry, error);
 }
 
+#define RETIRED_SUFFIX ".exported"
+#define RETIRED_PATH_BYTES (NODE_PATH_BYTES + sizeof RETIRED_SUFFIX)
+
+static const char *retired_path(char out[RETIRED_PATH_BYTES], const char *guard)
+{
+    (void)snprintf(out, RETIRED_PATH_BYTES, "%s" RETIRED_SUFFIX, guard);
+    return out;
+}
+
+/* The file is empty, so that a guard can leave a full disk. */
+int node_home_guard_set_retired(const char *path, bool retired)
+{
+    char mark[RETIRED_PATH_BYTES];
+    if (retired)
+        return td_file_replace(retired_path(mark, path), 0600, NULL, 0);
+    return unlink(retired_path(mark, path)) == 0 || errno == ENOENT ? td_folder_sync(mark) : -1;
+}
+
+enum td_error node_home_guard_check(const char *path, struct store_error *error)
+{
+    char mark[RETIRED_PATH_BYTES];
+    if (td_file_is_missing(retired_path(mark, path)))
+        return TD_OK;
+    (void)snprintf(error->text, sizeof error->text,
+                   "it has been exported, so the key may be signing elsewhere");
+    return TD_E_CANCELLED;
+}
+
 const char *node_guard_advice(enum td_error e)
 {
+    if (e == TD_E_CANCELLED)
+        return "\nTo sign here again, stop the key everywhere else, and take its newest export: "
+               "tandem guard import FILE";
     if (e == TD_E_CORRUPT)
         return "\nSee docs/operate/troubleshooting.md, \"Lost sign guard\"";
     if (e == TD_E_RANGE)
@@ -609,5 +640,6 @@ int node_guard_exit(enum td_error e)
         return NODE_EXIT_RUNNING;
     if (e == TD_E_CORRUPT)
         return NODE_EXIT_CORRUPT;
-    return e == TD_E_RANGE || e == TD_E_UNSUPPORTED ? NODE_EXIT_SAFETY_HALT : NODE_EXIT_IO;
+    return e == TD_E_RANGE || e == TD_E_UNSUPPORTED || e == TD_E_CANCELLED ? NODE_EXIT_SAFETY_HALT
+                                                                           : NODE_EXIT_IO;
 }

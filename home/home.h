@@ -174,7 +174,14 @@ TD_MUST_CHECK enum td_error node_home_guard_rebind(const char *path,
                                                    const struct td_addr *validator,
                                                    const struct td_hash *genesis, bool dry,
                                                    struct store_error *error);
-/* What to do after store_guard_open answered `e`: a line that begins with "\n", or nothing. */
+/* An exported guard is retired, by a file beside it, until an import.  Its key must not sign by it;
+ * a node's copy of a remote signer's guard may still be kept there.  Returns 0, or -1 with errno.
+ */
+int node_home_guard_set_retired(const char *path, bool retired);
+/* TD_E_CANCELLED if it is retired.  Due once the guard is open, whose lock an export holds. */
+TD_MUST_CHECK enum td_error node_home_guard_check(const char *path, struct store_error *error);
+/* What to do after that or store_guard_open answered `e`: a line that begins with "\n", or nothing.
+ */
 const char *node_guard_advice(enum td_error e);
 /* Complain that the home's guard did not open, and say what to do; returns node_guard_exit(e).
  * `why` may be NULL for TD_E_NOTFOUND. */

@@ -126,7 +126,9 @@ static void check_guard(struct doctor *d)
     }
     const struct store_guard_identity identity = {d->key.addr, d->genesis->genesis_hash};
     node_home_guard_path(path, &d->cli);
-    const enum td_error e = store_guard_inspect(&store, path, &identity, &why);
+    enum td_error e = store_guard_inspect(&store, path, &identity, &why);
+    if (e == TD_OK && (e = node_home_guard_check(path, &why)) != TD_OK)
+        store_guard_close(store);
     d->running = d->running || (d->signer && e == TD_E_BUSY);
     if (e == TD_OK) {
         const struct td_bytes bytes = store_guard_get(store, 0);

@@ -31,6 +31,8 @@ static int take_key(struct era_session *s, const struct era_halt *h)
          waited_s < GUARD_WAIT_S;
          waited_s++)
         (void)sleep(1);
+    if (err == TD_E_CANCELLED)
+        return node_home_guard_fail(s->c->cli, s->c->err, err, &error);
     return err == TD_OK
                ? NODE_EXIT_OK
                : ERA_FAIL(s, NODE_EXIT_IO,

@@ -81,6 +81,14 @@ static int begin(struct context *c, const struct node_cli_spec *spec, FILE *out,
     return identify(c, err, *key);
 }
 
+static int set_retired(const struct context *c, FILE *err, bool retired)
+{
+    return node_home_guard_set_retired(c->path, retired) == 0
+               ? NODE_EXIT_OK
+               : node_cli_fail(&c->cli, err, NODE_EXIT_IO, "%s cannot be %s: %s", c->path,
+                               retired ? "retired" : "revived", strerror(errno));
+}
+
 /* ---- new */
 
 static int run_new(FILE *out, FILE *err, int argc, char **argv)
@@ -265,7 +273,8 @@ static int run_export(FILE *out, FILE *err, int argc, char **argv)
         .usage =
             "usage: tandem guard export [--key NAME] > FILE\n\n"
             "The key's history as JSON for `tandem guard import` on another machine.  Stop the "
-            "node\nfirst, and never start it with this key again.",
+            "node\nfirst.  The key then signs nothing here until a guard is imported, so this is "
+            "no backup.",
         .flags = flags,
         .flag_count = 1};
     struct context c;
@@ -277,7 +286,11 @@ static int run_export(FILE *out, FILE *err, int argc, char **argv)
         if (code == NODE_EXIT_OK)
             code = record_of(&c, err, store, &g);
         if (code == NODE_EXIT_OK)
+            code = set_retired(&c, err, true);
+        if (code == NODE_EXIT_OK)
             print_export(&c, out, store, &g);
+        if (code == NODE_EXIT_OK && !node_signer_is_remote(&c.cli))
+            node_cli_warn(&c.cli, err, "the key now signs nothing in this home");
         store_guard_close(store);
     }
     node_cli_free(&c.cli);
@@ -361,6 +374,8 @@ static int import_file(struct context *c, FILE *out, FILE *err, const char *path
         return code;
     code = import_into(c, err, &in);
     node_guard_file_free(&in);
+    if (code == NODE_EXIT_OK)
+        code = set_retired(c, err, false);
     if (code == NODE_EXIT_OK)
         fprintf(out, "sign guard  %s\n", c->path);
     return code;

@@ -10,8 +10,8 @@
  * decode.
  * 2. Import never lowers: everything that the guard here forbids is still forbidden afterwards, or
  *    nothing is changed (exit 80).  So it goes into a missing guard, an empty one, or an older one.
- * 3. The exporting node must be stopped (its lock is exclusive, exit 83) and must never start with
- *    that key again. */
+ * 3. The exporting node must be stopped (its lock is exclusive, exit 83).  Its guard is retired
+ *    before any of the export is written, and only an import ends that. */
 #pragma once
 
 #include <stdio.h>

@@ -394,12 +394,15 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
         enum td_error err = s->o.remote != NULL ? shell_remote_prepare(s, &error) : TD_OK;
         if (err == TD_OK)
             err = store_guard_open(&s->guard_file, s->o.guard_path, &id, &error);
+        if (err == TD_OK && s->o.remote == NULL)
+            err = node_home_guard_check(s->o.guard_path, &error);
         if (err == TD_OK)
             err = store_guard_reserve(s->guard_file, &error);
         if (err != TD_OK) {
             snprintf(e->text, sizeof e->text, "the sign guard cannot be used: %.160s%s", error.text,
                      node_guard_advice(err));
-            return fail(e, err == TD_E_CORRUPT ? NODE_EXIT_SAFETY_HALT : exit_of(err), "");
+            const bool halts = err == TD_E_CORRUPT || err == TD_E_CANCELLED;
+            return fail(e, halts ? NODE_EXIT_SAFETY_HALT : exit_of(err), "");
         }
         if (!shell_era_guard(s, false, e))
             return false;

@@ -5,6 +5,7 @@
 
 #include "consensus/digest.h"
 #include "consensus/message.h"
+#include "home/home.h"
 #include "l1/deploy/plan.h"
 #include "node/signer/history.h"
 
@@ -71,6 +72,8 @@ enum td_error node_keeper_open(struct node_keeper **out, const struct node_keepe
     k->chain = node_genesis_id(g);
     const struct store_guard_identity identity = {k->validator, g->genesis_hash};
     enum td_error err = store_guard_open(&k->file, options->guard_path, &identity, error);
+    if (err == TD_OK)
+        err = node_home_guard_check(options->guard_path, error);
     if (err == TD_OK)
         err = load(k, error);
     if (err == TD_OK)

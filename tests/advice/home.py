@@ -125,6 +125,12 @@ class Home(Operator):
         self.obey(self.refusal(66), "tandem guard import", FILE="guard.json")
         self.starts()
 
+    @follows("take its newest export: tandem guard import FILE")
+    def test_an_exported_guard(self) -> None:
+        self.type("tandem guard export --home v > guard.json")
+        self.type(self.quote(self.refusal(80), "tandem guard import", FILE="guard.json") + " --home v")
+        self.starts()
+
     @follows("For a new id, move it away and run: tandem init")
     def test_damaged_transport_key(self):
         self.write("v/keys/transport.key", "damaged")

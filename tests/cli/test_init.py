@@ -252,6 +252,15 @@ class Guard(Case):
         self.assertExit(0, "init", "--home", "v", "--genesis", "genesis.json")
         self.assertEqual(self.assertExit(0, "guard", "export", "--home", "v").stdout, history)
 
+    def test_an_exported_guard_signs_nothing_until_an_import(self) -> None:
+        ops = self.found_alone()
+        self.start("v", ops).stop()
+        self.write("guard.json", self.assertExit(0, "guard", "export", "--home", "v").stdout)
+        self.assertExit(1, "doctor", "--home", "v", says="has been exported")
+        self.assertExit(80, "start", "--home", "v", says="has been exported")
+        self.assertExit(0, "guard", "import", "guard.json", "--home", "v")
+        self.start("v", ops, blocks=10)
+
     def test_a_missing_guard_is_not_made_again(self):
         self.found_alone()
         (self.folder / "v/guard.db").unlink()

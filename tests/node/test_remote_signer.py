@@ -155,6 +155,15 @@ class RemoteSigner(unittest.TestCase):
         signer.stop()
         self.assertIsNotNone(json.loads(signer.run(0, "guard", "show", "--json"))["vote"])
 
+        fresh.stop()
+        exported = secret(self.folder / "guard.json", signer.run(0, "guard", "export"))
+        self.assertIn("has been exported", signer.run(80, "signer"))
+        signer.run(0, "guard", "import", exported)
+        fresh.run(0, "guard", "export")  # only a copy, so its node goes on
+        signer.start("signer")
+        fresh.start()
+        other.grow()
+
     def share_a_signer(self, genesis):
         """Two nodes that may yield, and whose signer runs."""
         (self.folder / "g.json").write_text(json.dumps(genesis))
