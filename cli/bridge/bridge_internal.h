@@ -3,6 +3,7 @@
 
 #include "cli/bridge/bridge.h"
 #include "l1/calls/order.h"
+#include "l1/format/message.h"
 
 static inline const struct node_bridge_options *bridge_options(const struct l1_session *s)
 {
@@ -180,6 +181,22 @@ bool bridge_balance_on_l2(struct l1_session *s, const struct bridge_asset *asset
 bool bridge_open_destination(struct l1_session *s, struct l1_rpc **out, uint64_t *id);
 /* The contract on L1 of a chain behind this bridge; `option` is what named the chain. */
 bool bridge_find_chain(struct l1_session *s, uint64_t id, const char *option, struct td_addr *out);
+
+/* ---- sent.c: a transfer between chains, whose source's node is not trusted */
+
+struct bridge_sent {
+    struct abi_l2_bridge_transfer_sent_event terms;
+    struct bridge_message proof; /* batch and index at first; all else once it is confirmed */
+    struct td_bytes message;     /* for the recipient, a view of the proof; also from then on */
+    bool confirmed;
+};
+
+/* Reads an answer of tandem_getTransfer; false, without a complaint, if it is malformed. */
+bool bridge_sent_read(struct bridge_sent *out, const json_t *answer);
+/* Sets t->confirmed once L1 has settled the batch of the session's chain.  Fails unless the
+ * answer's proof shows t->terms at that place. */
+bool bridge_sent_confirm(struct l1_session *s, struct bridge_sent *t,
+                         const struct td_addr *l2_bridge, const json_t *answer);
 
 /* ---- request.c: inbox entries */
 

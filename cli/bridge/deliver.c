@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "cli/bridge/bridge_internal.h"
-#include "l1/format/message.h"
 
 #define LOG_BLOCKS 10000u /* the most that a node serves at once */
 #define OUTCOME_DELIVERED 1u
@@ -29,10 +28,11 @@ struct route {
 
 struct crossing {
     const json_t *answer; /* of tandem_getTransfer */
-    uint64_t batch, index, deadline;
-    struct td_addr token, from, to;
-    struct td_wei total;
-    json_t *report;            /* its part of the result */
+    struct bridge_sent sent;
+    uint64_t batch, index;
+    json_t *report; /* its part of the result */
+    bool has_order;
+    struct abi_order order;    /* as its payload has it */
     struct bridge_asset asset; /* of an order */
 };
 
@@ -45,17 +45,18 @@ static void use(struct l1_session *s, const struct side *side)
     s->chain = side->contract;
 }
 
-static bool read_crossing(struct crossing *c, const json_t *answer)
+/* With the source in use. */
+static bool read_crossing(struct l1_session *s, const struct route *r, struct crossing *c,
+                          const json_t *answer)
 {
-    const json_t *token = json_object_get(answer, "token");
     c->answer = answer;
-    return session_get_number(&c->batch, answer, "batch") &&
-           session_get_number(&c->index, answer, "index") &&
-           session_get_number(&c->deadline, answer, "deadline") &&
-           session_get_word(&c->total, answer, "total") &&
-           session_get_fixed(c->from.b, TD_ADDR_BYTES, json_object_get(answer, "from")) &&
-           session_get_fixed(c->to.b, TD_ADDR_BYTES, json_object_get(answer, "to")) &&
-           (json_is_null(token) || session_get_fixed(c->token.b, TD_ADDR_BYTES, token));
+    if (c->sent.confirmed) /* a later answer must not put another transfer in its place */
+        return true;
+    if (!bridge_sent_read(&c->sent, answer) || c->sent.terms.destination != r->destination.id)
+        return session_bad_answer(s, "tandem_getTransfer");
+    c->batch = c->sent.proof.abi.batch;
+    c->index = c->sent.proof.abi.index;
+    return bridge_sent_confirm(s, &c->sent, &r->l2_bridge, answer);
 }
 
 /* ---- one step */
@@ -63,10 +64,11 @@ static bool read_crossing(struct crossing *c, const json_t *answer)
 /* --to must never end in a payment to another address. */
 static bool may_redirect(struct l1_session *s, const struct crossing *c, bool late)
 {
-    const struct td_addr *owner = c->deadline == 0 ? &c->to : &c->from;
+    const struct abi_l2_bridge_transfer_sent_event *t = &c->sent.terms;
+    const struct td_addr *owner = t->deadline == 0 ? &t->recipient : &t->sender;
     char address[TD_ADDR_TEXT_BYTES];
     td_addr_print(address, owner);
-    if (c->deadline != 0 && !late)
+    if (t->deadline != 0 && !late)
         return session_fail(s, NODE_EXIT_CHECK_FAILED,
                             "--to redirects only a return, and this transfer's deadline has not "
                             "passed\nLeave out --to, or wait for the deadline");
@@ -81,6 +83,7 @@ static bool may_redirect(struct l1_session *s, const struct crossing *c, bool la
 static bool choose(struct l1_session *s, const struct route *r, const struct crossing *c,
                    enum action *out)
 {
+    const struct abi_l2_bridge_transfer_sent_event *t = &c->sent.terms;
     struct l1_rpc *there = r->destination.rpc;
     const uint64_t id = r->source.id;
     uint8_t outcome;
@@ -90,15 +93,17 @@ static bool choose(struct l1_session *s, const struct route *r, const struct cro
     if (!session_call(s, there, &r->l2_bridge,
                       abi_l2_bridge_outcome(id, c->batch, c->index, &outcome)) ||
         !session_call(s, there, &r->l2_bridge, abi_l2_bridge_roots(id, c->batch, &root)) ||
-        !session_call(s, there, &r->l2_bridge, abi_l2_bridge_relayed(id, c->token, &relayed)) ||
+        !session_call(s, there, &r->l2_bridge, abi_l2_bridge_relayed(id, t->token, &relayed)) ||
         !bridge_read_head(s, there, &head))
         return false;
-    const bool late = c->deadline != 0 && head.time > c->deadline;
-    if (outcome != 0) {
+    const bool late = t->deadline != 0 && head.time > t->deadline;
+    if (outcome != 0 && c->sent.confirmed) {
         *out = outcome == OUTCOME_DELIVERED ? DELIVERED : RETURNED;
         return true;
     }
-    if (!td_hash_is_zero(&root) && td_wei_cmp(&relayed, &c->total) >= 0)
+    if (!c->sent.confirmed)
+        *out = AWAIT_FINALITY;
+    else if (!td_hash_is_zero(&root) && td_wei_cmp(&relayed, &t->total) >= 0)
         *out = late ? SEND_BACK : DELIVER;
     else
         *out = session_is(c->answer, "stage", "finalized") ? RELAY : AWAIT_FINALITY;
@@ -112,16 +117,23 @@ static bool relay_fee(struct l1_session *s, struct td_wei *out)
            bridge_fee(s, EXEC_INBOX_SPEND, gas, BRIDGE_RELAY_BYTES, out);
 }
 
-/* Once for each transfer, at whatever stage it is found. */
+/* Once for each transfer, as soon as L1 confirms it.  With the source in use. */
 static bool describe_order(struct l1_session *s, struct crossing *c)
 {
-    struct abi_order order;
-    if (json_object_get(c->report, "order") != NULL || !bridge_order_read(&order, c->answer))
+    struct td_addr advance;
+    uint64_t deadline;
+    if (c->has_order || !c->sent.confirmed)
         return true;
-    c->asset.token = order.token;
+    if (!bridge_find_pinned(s, NODE_PINNED_ADVANCE, &advance))
+        return false;
+    c->has_order = node_order_of_transfer(&c->order, &deadline, s->chain_id, &advance,
+                                          c->sent.proof.abi.payload);
+    if (!c->has_order)
+        return true;
+    c->asset.token = c->order.token;
     if (!bridge_asset_read(s, &c->asset))
         return false;
-    bridge_order_describe(s, c->report, &order, &c->asset);
+    bridge_order_describe(s, c->report, &c->order, &c->asset);
     return true;
 }
 
@@ -130,21 +142,21 @@ static bool explain_order(struct l1_session *s, const struct crossing *c)
 {
     char filler[TD_ADDR_TEXT_BYTES], amount[BRIDGE_AMOUNT_BYTES];
     struct abi_advance_orders_result record;
-    struct abi_order order;
     struct l1_head head;
-    if (!bridge_order_read(&order, c->answer))
+    if (!c->has_order)
         return true;
     if (!bridge_need_pinned(s, NODE_PINNED_ADVANCE, s->l2, "the destination") ||
         !bridge_read_head(s, s->l2, &head) ||
-        !session_call(s, s->l2, &c->to, abi_advance_orders(node_order_id(&order), &record)))
+        !session_call(s, s->l2, &c->sent.terms.recipient,
+                      abi_advance_orders(node_order_id(&c->order), &record)))
         return false;
     if (td_addr_is_zero(&record.payee)) {
         /* A fill may still come first, or another's delivery has just cleared the payee. */
-        if (head.time <= order.fill_by || record.settled)
+        if (head.time <= c->order.fill_by || record.settled)
             return true;
-        session_put_amount(c->report, "arrives", &order.amount);
+        session_put_amount(c->report, "arrives", &c->order.amount);
         session_say(s, "nobody has filled this order, so its recipient gets the whole %s",
-                    bridge_amount_print(amount, &c->asset, &order.amount));
+                    bridge_amount_print(amount, &c->asset, &c->order.amount));
         return true;
     }
     td_addr_print(filler, &record.payee);
@@ -157,19 +169,13 @@ static bool explain_order(struct l1_session *s, const struct crossing *c)
 static bool perform(struct l1_session *s, const struct route *r, const struct crossing *c,
                     enum action action, struct session_step *step)
 {
-    struct bridge_message m = {.abi = {.chain_id = r->source.id,
-                                       .batch = c->batch,
-                                       .index = c->index,
-                                       .sender = r->l2_bridge}};
+    const struct abi_message m = c->sent.proof.abi;
     struct td_writer w;
     bool started = false;
     step->on_l2 = action != RELAY;
-    if (!bridge_message_read(&m, c->answer))
-        return session_bad_answer(s, "tandem_getTransfer");
     /* Undelivered, it returns after its deadline. */
     if (action == DELIVER &&
-        !(bridge_check_delivery(s, &r->l2_bridge, m.abi.payload, r->redirect) &&
-          explain_order(s, c))) {
+        !(bridge_check_delivery(s, &r->l2_bridge, m.payload, r->redirect) && explain_order(s, c))) {
         session_end(s);
         return false;
     }
@@ -178,13 +184,13 @@ static bool perform(struct l1_session *s, const struct route *r, const struct cr
         return false;
     td_writer_init(&w, s->calldata, sizeof s->calldata);
     if (action == RELAY)
-        abi_bridge_relay(&w, m.abi, &c->batch, 1);
+        abi_bridge_relay(&w, m, &c->batch, 1);
     else if (action == SEND_BACK)
-        abi_l2_bridge_send_back(&w, m.abi);
+        abi_l2_bridge_send_back(&w, m);
     else if (r->redirect != NULL)
-        abi_l2_bridge_deliver_to(&w, m.abi, *r->redirect);
+        abi_l2_bridge_deliver_to(&w, m, *r->redirect);
     else
-        abi_l2_bridge_deliver(&w, m.abi);
+        abi_l2_bridge_deliver(&w, m);
     step->call.to = action == RELAY ? s->contract : r->l2_bridge;
     step->call.data = td_bytes_of(s->calldata, w.len);
     if (!session_try(s, step))
@@ -300,8 +306,8 @@ static bool conclude(struct l1_session *s, const struct route *r, const struct c
     session_say(s, "it was not delivered before its deadline, and goes back to chain %" PRIu64,
                 r->source.id);
     /* A message without value ends here. */
-    return session_is(c->answer, "amount", "0x0") ||
-           (find_return(s, r, c, &tx) && deliver_all(s, &home, &tx, &c->from));
+    return td_wei_is_zero(&c->sent.terms.amount) ||
+           (find_return(s, r, c, &tx) && deliver_all(s, &home, &tx, &c->sent.terms.sender));
 }
 
 static bool ask_transfer(struct l1_session *s, const struct route *r, const char *tx, uint64_t nth,
@@ -322,7 +328,7 @@ static bool deliver_one(struct l1_session *s, const struct route *r, const char 
         json_t *answer;
         if (!ask_transfer(s, r, tx, nth, &answer, NULL))
             return false;
-        good = read_crossing(&c, answer) || session_bad_answer(s, "tandem_getTransfer");
+        good = read_crossing(s, r, &c, answer);
         session_put_number(c.report, "source", r->source.id);
         session_put_number(c.report, "batch", c.batch);
         session_put_number(c.report, "index", c.index);
@@ -361,15 +367,16 @@ static bool deliver_all(struct l1_session *s, const struct route *r, const struc
     if (!count_messages(s, r, hash, &count))
         return false;
     for (uint64_t nth = 0; nth < count; nth++) {
-        struct crossing c = {.answer = NULL};
+        struct bridge_sent sent;
         uint64_t destination = 0;
         json_t *answer;
         if (!ask_transfer(s, r, hash, nth, &answer, why))
             return false;
-        const bool wanted = session_get_number(&destination, answer, "destination") &&
-                            destination == r->destination.id &&
-                            (returns_to == NULL || (read_crossing(&c, answer) && c.deadline == 0 &&
-                                                    td_addr_eq(&c.to, returns_to)));
+        const bool wanted =
+            session_get_number(&destination, answer, "destination") &&
+            destination == r->destination.id &&
+            (returns_to == NULL || (bridge_sent_read(&sent, answer) && sent.terms.deadline == 0 &&
+                                    td_addr_eq(&sent.terms.recipient, returns_to)));
         json_decref(answer);
         if (why[0] == '\0')
             snprintf(why, sizeof why, "It names chain %" PRIu64 ": check --destination-rpc",

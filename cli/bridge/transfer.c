@@ -20,6 +20,7 @@ struct transfer {
     struct td_wei amount;
     struct td_addr to, l2_bridge;
     uint64_t destination, lifetime_s;
+    uint64_t deadline; /* 0: an earlier run has chosen it */
     uint8_t message[MESSAGE_BYTES_MAX];
     size_t message_len;
     struct l1_rpc *there; /* a node of the destination, or NULL */
@@ -162,50 +163,64 @@ static bool prepare(struct l1_session *s, const struct transfer *t)
 
 /* ---- sending */
 
-static bool make_call(struct l1_session *s, const struct transfer *t, const struct td_addr *to,
+static bool make_call(struct l1_session *s, struct transfer *t, const struct td_addr *to,
                       struct td_bytes message, struct l1_call *out)
 {
     struct l1_head head;
     struct td_writer w;
     if (!bridge_read_head(s, s->l2, &head))
         return false;
+    t->deadline = head.time + t->lifetime_s;
     td_writer_init(&w, s->calldata, sizeof s->calldata);
-    abi_l2_bridge_send(&w, t->destination, t->asset.token, *to, t->amount, message,
-                       head.time + t->lifetime_s);
+    abi_l2_bridge_send(&w, t->destination, t->asset.token, *to, t->amount, message, t->deadline);
     *out = (struct l1_call){.to = t->l2_bridge, .data = td_bytes_of(s->calldata, w.len)};
     if (td_addr_is_zero(&t->asset.token))
         out->value = t->amount;
     return true;
 }
 
+/* The place that the node names must hold this transfer, and not just any that was delivered. */
+static bool confirm_own(struct l1_session *s, const struct transfer *t, struct bridge_sent *sent,
+                        const json_t *answer)
+{
+    sent->terms = (struct abi_l2_bridge_transfer_sent_event){
+        .destination = t->destination,
+        .token = t->asset.token,
+        .sender = s->account,
+        .recipient = t->to,
+        .amount = t->amount,
+        .total = sent->terms.total,
+        .deadline = t->deadline != 0 ? t->deadline : sent->terms.deadline};
+    return bridge_sent_confirm(s, sent, &t->l2_bridge, answer) &&
+           (!sent->confirmed ||
+            (sent->message.len == t->message_len &&
+             memcmp(sent->message.ptr, t->message, t->message_len) == 0) ||
+            session_bad_answer(s, "tandem_getTransfer"));
+}
+
 /* One look at both chains.  `awaited` stays empty once the transfer is finished. */
 static bool poll_transfer(struct l1_session *s, const struct transfer *t, const char *tx,
-                          char awaited[SESSION_LINE_BYTES])
+                          const json_t *answer, char awaited[SESSION_LINE_BYTES])
 {
-    uint64_t batch, index = 0;
+    struct bridge_sent sent;
     uint8_t outcome;
-    json_t *answer;
-    if (!session_ask(s, &answer, NULL, "tandem_getTransfer", "[\"%s\"]", tx))
-        return false;
-    const bool good =
-        session_get_number(&batch, answer, "batch") && session_get_number(&index, answer, "index");
-    const bool final = session_is(answer, "stage", "finalized");
-    json_decref(answer);
-    if (!good)
+    if (!bridge_sent_read(&sent, answer))
         return session_bad_answer(s, "tandem_getTransfer");
+    const uint64_t batch = sent.proof.abi.batch, index = sent.proof.abi.index;
     session_put_number(s->result, "batch", batch);
     session_put_number(s->result, "index", index);
     if (t->there == NULL || s->o->no_wait)
         return true;
     if (!session_call(s, t->there, &t->l2_bridge,
-                      abi_l2_bridge_outcome(s->chain_id, batch, index, &outcome)))
+                      abi_l2_bridge_outcome(s->chain_id, batch, index, &outcome)) ||
+        (outcome != 0 && !confirm_own(s, t, &sent, answer)))
         return false;
-    if (outcome == 0 && final)
-        snprintf(awaited, SESSION_LINE_BYTES, "a relayer, or `tandem bridge deliver %s`", tx);
-    else if (outcome == 0)
-        snprintf(awaited, SESSION_LINE_BYTES, "batch %" PRIu64 " to be settled", batch);
-    else
+    if (sent.confirmed)
         session_put_text(s->result, "status", outcome == 1 ? "delivered" : "returned");
+    else if (outcome == 0 && session_is(answer, "stage", "finalized"))
+        snprintf(awaited, SESSION_LINE_BYTES, "a relayer, or `tandem bridge deliver %s`", tx);
+    else
+        snprintf(awaited, SESSION_LINE_BYTES, "batch %" PRIu64 " to be settled", batch);
     return true;
 }
 
@@ -217,7 +232,12 @@ static bool follow(struct l1_session *s, const struct transfer *t, const struct 
     session_put_hash(s->result, "l2Transaction", &step->tx);
     for (;;) {
         char awaited[SESSION_LINE_BYTES] = "";
-        if (!poll_transfer(s, t, tx, awaited))
+        json_t *answer;
+        if (!session_ask(s, &answer, NULL, "tandem_getTransfer", "[\"%s\"]", tx))
+            return false;
+        const bool good = poll_transfer(s, t, tx, answer, awaited);
+        json_decref(answer);
+        if (!good)
             return false;
         if (awaited[0] == '\0')
             break;
@@ -239,7 +259,7 @@ static bool follow(struct l1_session *s, const struct transfer *t, const struct 
 
 /* An earlier run's order needs no offer.  Should it revert, the empty call that would be its next
  * try is refused. */
-static bool send_fast(struct l1_session *s, const struct transfer *t, struct session_step *step,
+static bool send_fast(struct l1_session *s, struct transfer *t, struct session_step *step,
                       bool started)
 {
     struct bridge_order o = {.terms = {.destination = t->destination,
@@ -287,8 +307,11 @@ static bool run(struct l1_session *s, struct transfer *t)
         return false;
     if (bridge_options(s)->fast)
         return send_fast(s, t, &step, started);
-    return make_call(s, t, &t->to, td_bytes_of(t->message, t->message_len), &step.call) &&
-           session_send(s, &step) && follow(s, t, &step);
+    if (!make_call(s, t, &t->to, td_bytes_of(t->message, t->message_len), &step.call))
+        return false;
+    if (started)
+        t->deadline = 0;
+    return session_send(s, &step) && follow(s, t, &step);
 }
 
 bool bridge_transfer(struct l1_session *s)

@@ -277,10 +277,11 @@ class Walk(unittest.TestCase):
             for words, text in ((("withdraw",), "refuses ether"), (("withdraw", "--force"), "refuses ether"),
                                 (("deposit",), "has no code where it arrives")):
                 self.refuses(text, *words, "1gwei", "--to", on_l1, "--no-wait")
-                self.bridge(*words, "1gwei", "--to", on_l1, "--no-wait", trust)
+                # Not the user, whose nonce a request would raise during a later refusal.
+                self.filler.run("bridge", *words, "1gwei", "--to", on_l1, "--no-wait", trust)
         with self.code_on_l1(on_l1, "0xef0100" + a.bridge[2:]):  # its key can redirect, and has it everywhere
             for command in "deposit", "withdraw":
-                self.bridge(command, "1gwei", "--to", on_l1, "--no-wait")
+                self.filler.run("bridge", command, "1gwei", "--to", on_l1, "--no-wait")
         to = "1gwei", "--to", self.token, "--no-wait"
         with self.code_on_l1(self.token, "0x"):
             self.refuses("has no code where it arrives", "withdraw", *to)
@@ -414,6 +415,19 @@ class Walk(unittest.TestCase):
         relayer.stop()
         passed("deliver repays the filler, or pays the recipient unless that is a twin")
 
+    def false_deliveries(self) -> None:
+        a = self.a
+        real, waiting = (a.l2("tandem_getTransfer", tx) for tx in (self.filled_transfer, self.for_twin))
+        deliver = "deliver", self.for_twin, *self.across[2:]
+        for lie in waiting | {"index": real["index"]}, real | {"amount": hex(50 * ETHER)}:
+            self.refuses("makes no sense", *deliver, code=69, rpc=self.node_that_says("tandem_getTransfer", lie))
+        liar = self.node_that_says("tandem_getTransfer", real | {"order": real["order"] | {"fee": "0x0"}})
+        told, = a.start("bridge", *deliver, *self.user.flags(), "--rpc", liar).result()["transfers"]
+        self.assertEqual(int(told["arrives"]), ODD - ODD_FEE)
+        command = a.start("bridge", "transfer", "1gwei", *self.across, *self.user.flags(), "--rpc", liar)
+        self.assertIn("makes no sense", command.result(69)["error"])
+        passed("a transfer is delivered only if L1 has it at the place that the node names")
+
     def token_returns(self):
         a, user = self.a, self.user
         self.assertEqual(claim(user, "--token", self.token), [100 * ETHER, 20 * ETHER])
@@ -431,4 +445,4 @@ if __name__ == "__main__":
         walk = Walk(pair)
         play(walk.before_the_contracts_exist, walk.export_and_wrap, walk.three_addresses, walk.connect, walk.refusals,
              walk.recipients, walk.stored_and_not_sent, walk.filled, walk.unfilled, walk.claims, walk.deliveries,
-             walk.token_returns)
+             walk.false_deliveries, walk.token_returns)
