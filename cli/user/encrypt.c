@@ -38,6 +38,9 @@ struct encrypting {
     struct td_addr payer;
     uint64_t chain_id, nonce;
     struct node_loss_chain chain;
+    struct exec_reader state;
+    struct td_addr landmarks[NODE_LOSS_LANDMARKS_MAX];
+    uint32_t code_bytes[NODE_LOSS_LANDMARKS_MAX], landmark_count; /* of those that are read */
     struct envelope_list list;
     struct envelope_offer offer;
     struct td_arena arena; /* for the members' keys, and the plaintext's lists */
@@ -74,6 +77,15 @@ static void read_contracts(struct encrypting *e, struct node_json *j, const json
     for (size_t i = 0; i < sizeof members / sizeof members[0]; i++)
         (void)session_get_fixed(members[i].out->b, TD_ADDR_BYTES,
                                 json_object_get(result, members[i].name));
+}
+
+static void read_code(struct encrypting *e, struct node_json *j, const json_t *answer)
+{
+    const size_t letters = json_string_length(json_object_get(answer, "result"));
+    if (letters < 2u)
+        node_json_fail(j, "result", "no code");
+    else
+        e->code_bytes[e->landmark_count++] = (uint32_t)(letters / 2u - 1u);
 }
 
 /* Reads the tip that a node's offer asks for, in wei.  A node of release 0.3 asks none. */
@@ -131,6 +143,20 @@ static int ask(struct encrypting *e, const char *method, const char *params,
     return code;
 }
 
+/* A question about the transaction's own recipient would show the node whom it pays. */
+static int ask_landmarks(struct encrypting *e)
+{
+    const uint32_t count = node_loss_landmarks(e->landmarks, &e->chain.l1);
+    int code = NODE_EXIT_OK;
+    for (uint32_t i = 0; code == NODE_EXIT_OK && i < count; i++) {
+        char text[TD_ADDR_TEXT_BYTES], params[96];
+        td_addr_print(text, &e->landmarks[i]);
+        (void)snprintf(params, sizeof params, "[\"%s\",\"latest\"]", text);
+        code = ask(e, "eth_getCode", params, read_code);
+    }
+    return code;
+}
+
 static int ask_node(struct encrypting *e)
 {
     char text[TD_HASH_TEXT_BYTES], params[96];
@@ -144,6 +170,8 @@ static int ask_node(struct encrypting *e)
         code = ask(e, "eth_getTransactionCount", params, read_nonce);
     if (code == NODE_EXIT_OK)
         code = ask(e, "tandem_l1Contracts", "[]", read_contracts);
+    if (code == NODE_EXIT_OK)
+        code = ask_landmarks(e);
     if (code == NODE_EXIT_OK)
         code = ask(e, "tandem_getEnvelopeKeys", "[]", read_offer);
     if (code != NODE_EXIT_OK || e->keys == NULL)
@@ -159,22 +187,25 @@ static int ask_node(struct encrypting *e)
     return NODE_EXIT_OK;
 }
 
-/* A question about an account would show the node whom the transaction pays. */
-static enum td_error unknown_account(void *self, const struct td_addr *addr,
-                                     struct exec_account *out)
+/* Any other account counts as one without code, which errs on the side of refusing. */
+static enum td_error read_landmark(void *self, const struct td_addr *addr, struct exec_account *out)
 {
-    (void)self, (void)addr, (void)out;
-    return TD_E_BUSY;
+    const struct encrypting *e = self;
+    *out = (struct exec_account){};
+    for (uint32_t i = 0; i < e->landmark_count; i++)
+        if (td_addr_eq(addr, &e->landmarks[i]))
+            out->code_bytes = e->code_bytes[i];
+    return TD_OK;
 }
 
 static int check_loss(struct encrypting *e, const struct exec_tx *tx)
 {
-    static const struct exec_reader UNKNOWN = {.account = unknown_account};
     char shown[TD_ADDR_TEXT_BYTES];
     struct node_loss loss;
     if (node_loss_by_replay(tx))
         return node_cli_fail(&e->cli, e->err, NODE_EXIT_CHECK_FAILED, NODE_LOSS_BY_REPLAY);
-    e->chain.state = &UNKNOWN;
+    e->state = (struct exec_reader){.self = e, .account = read_landmark};
+    e->chain.state = &e->state;
     if (tx->is_create ||
         !node_loss_of_call(&loss, &e->chain, &tx->to, !exec_u256_is_zero(&tx->value), tx->data))
         return NODE_EXIT_OK;

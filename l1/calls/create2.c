@@ -76,3 +76,13 @@ struct td_addr node_l1_bridged_token(const struct td_addr *l2_bridge, const stru
     const struct td_hash salt = l1_abi_word_of_addr(token);
     return node_l1_clone_address(l2_bridge, &template, &salt);
 }
+
+/* Inbox.sol: the address plus 0x1111000000000000000000000000000000001111. */
+struct td_addr node_l1_alias(struct td_addr addr)
+{
+    for (unsigned i = TD_ADDR_BYTES, sum = 0; i-- > 0; sum >>= 8) {
+        sum += addr.b[i] + (i < 2u || i >= TD_ADDR_BYTES - 2u ? 0x11u : 0u);
+        addr.b[i] = (uint8_t)sum;
+    }
+    return addr;
+}

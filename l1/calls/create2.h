@@ -24,3 +24,5 @@ struct td_addr node_l1_clone_address(const struct td_addr *creator, const struct
 struct td_addr node_l1_created_by(const struct td_addr *creator, uint8_t nonce);
 /* Returns the address on every chain of the token that L1 has at `token`. */
 struct td_addr node_l1_bridged_token(const struct td_addr *l2_bridge, const struct td_addr *token);
+/* Returns the address from which the requests of a contract on L1 come on a chain. */
+struct td_addr node_l1_alias(struct td_addr addr);

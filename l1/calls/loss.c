@@ -4,7 +4,6 @@
 
 #include "base/core/codec.h"
 #include "base/core/keccak.h"
-#include "chain/genesis/reserved.h"
 #include "chain/twin/twin.h"
 #include "executor/envelope_keys.h"
 #include "executor/precompiles.h"
@@ -53,23 +52,14 @@ static bool is(const struct td_addr *addr, const struct td_addr *known)
     return td_addr_eq(addr, known) && !td_addr_is_zero(known);
 }
 
-/* Inbox.sol: the address plus 0x1111000000000000000000000000000000001111. */
-static struct td_addr alias_of(struct td_addr addr)
-{
-    for (unsigned i = TD_ADDR_BYTES, sum = 0; i-- > 0; sum >>= 8) {
-        sum += addr.b[i] + (i < 2u || i >= TD_ADDR_BYTES - 2u ? 0x11u : 0u);
-        addr.b[i] = (uint8_t)sum;
-    }
-    return addr;
-}
-
 /* L2Bridge.sol says who creates what. */
 static const char *l2_contract(const struct node_loss_chain *chain, const struct td_addr *addr)
 {
     const struct td_addr *proxy = &chain->l1.l2_bridge;
     if (td_addr_is_zero(proxy))
         return NULL;
-    const struct td_addr alias = alias_of(chain->l1.bridge), gateway = node_l1_created_by(proxy, 2);
+    const struct td_addr alias = node_l1_alias(chain->l1.bridge),
+                         gateway = node_l1_created_by(proxy, 2);
     return td_addr_eq(addr, proxy)      ? "the L2 bridge"
            : td_addr_eq(addr, &gateway) ? "the L2 bridge's gateway"
            : td_addr_eq(addr, &alias)   ? "the alias of L1's bridge"
@@ -406,6 +396,23 @@ bool node_loss_of_call(struct node_loss *out, const struct node_loss_chain *chai
     if (!is(to, &chain->l1.l2_bridge))
         return loses_to_recipient(out, chain, ANY_TOKEN, to, data);
     return loses_at_l2_bridge(out, chain, data);
+}
+
+uint32_t node_loss_landmarks(struct td_addr out[NODE_LOSS_LANDMARKS_MAX],
+                             const struct node_l1_contracts *contracts)
+{
+    struct node_genesis_account predeploys[NODE_PREDEPLOYS_MAX];
+    struct node_predeploys code;
+    uint32_t count = node_predeploys_put(predeploys, &code);
+    for (uint32_t i = 0; i < count; i++)
+        out[i] = predeploys[i].addr;
+    out[count++] = node_twin_address(&(struct td_addr){});
+    out[count++] = EXEC_OFF_FACTORY_ADDRESS;
+    out[count++] = NODE_L1_CREATE2_DEPLOYER;
+    out[count++] = contracts->advance;
+    out[count++] = contracts->l2_bridge;
+    out[count++] = node_l1_created_by(&contracts->l2_bridge, 2);
+    return count;
 }
 
 /* Contracts burn there: Solidly's pools, for one, lock their first shares at address 1. */

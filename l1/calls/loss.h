@@ -8,6 +8,7 @@
  *    account that cannot be read counts as one with code of its own. */
 #pragma once
 
+#include "chain/genesis/reserved.h"
 #include "executor/tx.h"
 #include "executor/types.h"
 #include "l1/calls/l1.h"
@@ -63,8 +64,15 @@ bool node_loss_of_delivery(struct node_loss *out, const struct node_l1_contracts
  * effect. */
 bool node_loss_of_call(struct node_loss *out, const struct node_loss_chain *chain,
                        const struct td_addr *to, bool has_value, struct td_bytes data);
-/* The same for ether that a contract has left at `to` in a run that succeeded.  A contract may burn
- * at a precompile's address, and calls that succeed may leave ether in any contract. */
+/* Lists the addresses that node_loss_of_call refuses unless they have code, and at which a chain
+ * may well have some.  They do not depend on the call, so asking a node about all shows it nothing.
+ */
+#define NODE_LOSS_LANDMARKS_MAX (NODE_PREDEPLOYS_MAX + 6u)
+uint32_t node_loss_landmarks(struct td_addr out[NODE_LOSS_LANDMARKS_MAX],
+                             const struct node_l1_contracts *contracts);
+/* As node_loss_of_call, for ether that a contract has left at `to` in a run that succeeded.  A
+ * contract may burn at a precompile's address, and calls that succeed may leave ether in any
+ * contract. */
 bool node_loss_of_payment(struct node_loss *out, const struct node_loss_chain *chain,
                           const struct td_addr *to);
 /* The same for contracts' ERC-20 and ERC-721 transfers, withdrawals, transfers to other chains and

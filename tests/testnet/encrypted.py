@@ -5,8 +5,10 @@ import sys
 import unittest
 
 from tests.lib.counted import run_counted
+from tests.lib.endpoint import Endpoint
 from tests.lib.network import Network
 from tests.lib.simulator import enter_simulator
+from tools.lib.abi import ZERO
 from tools.lib.process import run
 from tools.lib.rpc import Client, Refused, request, websocket
 from tools.lib.waiting import until
@@ -106,6 +108,24 @@ class Encrypted(unittest.TestCase):
         self.assertIn("0000000000abcdef", made["raw"])
         sent = self.net.rpc(1)("eth_sendRawTransaction", made["raw"])
         self.assertEqual(self.enclosing(self.rpc.receipt(made["transactionHash"]))["hash"], sent)
+
+    def test_the_command_refuses_a_loss_and_shows_the_node_no_recipient(self) -> None:
+        passer = "0x42" + "00" * 18 + "16"
+        asked: list[list[object]] = []
+
+        def without_code(method: str, params: list[object]) -> object:
+            asked[-1].append((method, params))
+            return {"eth_getCode": {"result": "0x"}, "tandem_l1Contracts": {"result": {"bridge": PAYEE}}}.get(method)
+
+        def encrypt(to: str, url: object, code: int) -> str:
+            asked.append([])
+            return run(BINARY, "encrypt", self.signed(5, 0, to), "--sender", self.net.accounts[4].file, "--rpc", url,
+                       "--home", self.net.folder / "none", code=code).stderr
+        with Endpoint(self.net.l2.url, without_code) as node:
+            for to in self.net.l2("tandem_getTwin", ZERO)["address"], passer, PAYEE:
+                self.assertIn("would be lost", encrypt(to, node.url, 1))
+            encrypt("0x" + "d2" * 20, node.url, 0)
+        self.assertEqual(asked, asked[:1] * 4)
 
     def test_without_its_key_a_validator_warns_until_told_to_replace_it(self):
         keys = self.rpc("tandem_getEnvelopeKeys")

@@ -27,7 +27,7 @@ import { TandemError } from "./errors.js";
 import { PATIENCE_MS } from "./follow.js";
 import { checkCall } from "./loss.js";
 import { rpc } from "./rpc.js";
-import { type Call, accountOf, nextNonce } from "./send.js";
+import { type Call, type SendOptions, accountOf, nextNonce } from "./send.js";
 import { afterOwnWrites, inTurn, lagOf, remember, sleep, takeTurn } from "./writes.js";
 
 export type EnvelopeKeys = {
@@ -46,7 +46,7 @@ export type EnvelopeOptions = {
   /** The last block that may include the envelope; by default the node's suggestion. */
   lastHeight?: number;
 };
-type EncryptedCall = Call & { gas: bigint } & EnvelopeOptions;
+type EncryptedCall = Call & { gas: bigint } & EnvelopeOptions & SendOptions;
 
 const ENVELOPES = "0x0000000000000000000000000000000000008005";
 const PADDED_MIN = 128,
@@ -108,7 +108,7 @@ export async function encryptTransaction(
   const serializedTransaction = parameters.serializedTransaction as TransactionSerialized,
     tx = parseTransaction(serializedTransaction),
     plaintext = hexToBytes(serializedTransaction);
-  if (tx.to) await checkCall(client, { ...tx, to: tx.to });
+  if (tx.to) await checkCall(client, { ...tx, to: tx.to }, { secret: true });
   const offer = await getEnvelopeKeys(client),
     { list } = offer,
     chainId = client.chain.id;
@@ -184,7 +184,7 @@ async function awaitOpening(client: ChainClient, envelope: Hash, hash: Hash, las
 async function sendInEnvelope(client: ChainClient, parameters: EncryptedCall): Promise<Hash> {
   const account = signerOf(client),
     { address } = account,
-    { to, data, value = 0n, gas, payer = account } = parameters,
+    { to, data, value = 0n, gas, payer = account, onStep } = parameters,
     paysItself = isAddressEqual(payer.address, address);
   // Both queues are joined at once, so two accounts that pay for each other cannot wait for each other.
   const [endOwnTurn, endPayersTurn] = await Promise.all([
@@ -200,6 +200,7 @@ async function sendInEnvelope(client: ChainClient, parameters: EncryptedCall): P
     const intrinsic = intrinsicGas(data);
     if (gas < intrinsic) throw new TandemError(`This transaction needs a gas limit of at least ${intrinsic}.`);
     const fields = { chainId: client.chain.id, to, data, value, gas, nonce, maxFeePerGas, maxPriorityFeePerGas: tip };
+    onStep?.({ name: "encrypted transaction" });
     const serializedTransaction = await account.signTransaction(fields),
       hash = keccak256(serializedTransaction);
     const sealed = await encryptTransaction(client, { ...parameters, lastHeight, serializedTransaction }),
@@ -209,6 +210,7 @@ async function sendInEnvelope(client: ChainClient, parameters: EncryptedCall): P
       if (cost > (await getBalance(client, { address })))
         throw new TandemError(`The account has insufficient funds for gas and value, which take ${cost} wei.`);
     });
+    onStep?.({ name: "encrypted transaction", hash });
     const envelope = await sendRawTransaction(client, { serializedTransaction: sealed });
     remember(client, `nonce ${payer.address}`, BigInt((outer.nonce ?? 0) + 1));
     endPayersTurn();
@@ -222,8 +224,8 @@ async function sendInEnvelope(client: ChainClient, parameters: EncryptedCall): P
 }
 
 /**
- * Returns the transaction's own hash once a block has it. Until then no node knows its nonce, so the account's later
- * transactions wait. `gas` is required, since an estimate would show the node the call.
+ * Returns the transaction's own hash once a block has it, even if it has reverted. Until then no node knows its nonce,
+ * so the account's later transactions wait. `gas` is required, since an estimate would show the node the call.
  */
 export async function sendEncryptedTransaction(client: ChainClient, parameters: EncryptedCall): Promise<Hash> {
   const { address } = signerOf(client);

@@ -1,9 +1,10 @@
 // Payments that would be lost. A node knows more of them (l1/calls/loss.h), but sees no encrypted or forced call.
-import { type Address, type Hex, decodeFunctionData, erc20Abi, isAddressEqual, zeroAddress } from "viem";
+import { type Address, type Hex, decodeFunctionData, erc20Abi, isAddress, isAddressEqual, zeroAddress } from "viem";
 import { getCode } from "viem/actions";
 import { l2BridgeAbi, reservedAddresses, systemBridgeAbi } from "./abi.js";
 import { type BridgeClient, type ChainClient, type Contracts, SYSTEM_BRIDGE, getContracts } from "./contracts.js";
 import { TandemError, ifUnanswered } from "./errors.js";
+import { rpc } from "./rpc.js";
 import { type Call, estimate, isContract } from "./send.js";
 import { checkNotToken, checkNotTwin } from "./tokens.js";
 import { twinOf } from "./twins.js";
@@ -60,13 +61,56 @@ async function checkBridgeCall(client: BridgeClient, contracts: Contracts, data:
   if (!isOrder) checkOwned(contracts, to, call.functionName === "withdraw");
 }
 
-/** Tells no node of L2 about the call. The bridge's addresses count if the client can read them from L1. */
-export async function checkCall(client: ChainClient | BridgeClient, { to, data = "0x", value }: Call): Promise<void> {
+type HasCode = (address: Address) => Promise<boolean>;
+
+const knownCode = new WeakMap<ChainClient, Map<string, boolean>>();
+
+/** For a secret call: it asks about the same addresses whoever is paid, and takes any other to have no code. */
+async function landmarksOf(client: ChainClient): Promise<HasCode> {
+  const known = knownCode.get(client) ?? new Map<string, boolean>(),
+    twin = { prefix: twinOf(zeroAddress).address.toLowerCase(), kind: "TOOL" };
+  await Promise.all(
+    [twin, ...reservedAddresses].map(async ({ prefix: address, kind }) => {
+      // A tool may be created at any time, but only a genesis puts code at another rollup's address.
+      const isOpen = kind === "TOOL" ? !known.get(address) : ["EXIT", "FOREIGN"].includes(kind) && !known.has(address);
+      if (isOpen && isAddress(address)) known.set(address, Boolean(await getCode(client, { address })));
+    }),
+  );
+  knownCode.set(client, known);
+  return (address) => Promise.resolve(known.get(address.toLowerCase()) ?? false);
+}
+
+/** They can only make a call fail, so without L1 the node's word will do. */
+async function contractsOnL1(client: ChainClient, contracts?: Contracts): Promise<(Address | null | undefined)[]> {
+  if (contracts) return [contracts.bridge.address, contracts.chain.address];
+  const named = await rpc(client, "tandem_l1Contracts").catch(() => null);
+  return [named?.bridge, named?.chain];
+}
+
+/**
+ * The node learns nothing of a `secret` call. A public one needs no node, without which no address has code. The
+ * bridge's addresses on L2 count if the client can read them from L1.
+ */
+export async function checkCall(
+  client: ChainClient | BridgeClient,
+  { to, data = "0x", value }: Call,
+  { secret = false } = {},
+): Promise<void> {
   const contracts = "l1" in client ? await getContracts(client).catch(() => undefined) : undefined,
+    onL1 = await contractsOnL1(client, contracts),
     reserved = reservedOf(to);
+  const hasCode: HasCode = secret
+    ? await landmarksOf(client)
+    : (address) => getCode(client, { address }).then(Boolean, () => false);
+  async function refuseWithoutCode(address: Address, what: string | false | undefined): Promise<void> {
+    if (onL1.some((one) => one && isAddressEqual(one, address))) what = "one of the chain's contracts on L1";
+    if (what && !(await hasCode(address))) refuse(address, `${what}, and has no code on ${client.chain.name}`);
+  }
   const exit = isAddressEqual(to, SYSTEM_BRIDGE) && decoded(systemBridgeAbi, data);
   if (exit && exit.functionName === "withdraw") return checkOwned(contracts, exit.args[0], true);
   if (value) refuse(to, (reserved?.kind === "KEEPS" || reserved?.kind === "SYSTEM") && reserved.name);
+  const twin = isAddressEqual(to, twinOf(zeroAddress).address) && "ether's off-chain twin";
+  if (value) await refuseWithoutCode(to, reserved?.name ?? twin);
   if (value && data === "0x") checkNotOwnContract(contracts, to, false);
   if (contracts && isAddressEqual(to, contracts.l2Bridge.address))
     return checkBridgeCall(client as BridgeClient, contracts, data);
@@ -74,6 +118,7 @@ export async function checkCall(client: ChainClient | BridgeClient, { to, data =
   if (call?.functionName !== "transfer" && call?.functionName !== "transferFrom") return;
   const payee = call.functionName === "transfer" ? call.args[0] : call.args[1];
   checkOwned(contracts, payee);
+  await refuseWithoutCode(payee, reservedOf(payee)?.name);
   // Only a twin knows what to do with itself.
   const isTwin = [zeroAddress, to].some((token) => isAddressEqual(payee, twinOf(token).address));
   refuse(payee, isTwin && !isAddressEqual(payee, to) && "an off-chain twin");

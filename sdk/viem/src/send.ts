@@ -1,5 +1,5 @@
 // Sending and waiting, for all actions.
-import { type Account, type Address, type Hash, type Hex, zeroAddress } from "viem";
+import { type Account, type Address, type Hash, type Hex, keccak256, zeroAddress } from "viem";
 import { estimateGas, getCode, getTransactionCount, sendTransaction } from "viem/actions";
 import type { ChainClient } from "./contracts.js";
 import { NotInBlockError, TandemError, decodeRevert } from "./errors.js";
@@ -25,8 +25,12 @@ export type StepName =
   | "fill"
   | "export"
   | "wrap"
-  | "unwrap";
-/** Reported before a transaction is signed, with `hash` once it is sent, and again if the wallet replaces it. */
+  | "unwrap"
+  | "encrypted transaction";
+/**
+ * Reported before a transaction is signed, then with `hash`, and again if the wallet replaces it. A local account's
+ * hash comes before a node sees the transaction, and a wallet's once it is sent.
+ */
 export type Step = { name: StepName; hash?: Hash; cancelled?: true };
 export type SendOptions = { onStep?: (step: Step) => void };
 export type WaitOptions<Status> = { onStatus?: (status: Status) => void; signal?: AbortSignal };
@@ -86,6 +90,17 @@ export async function nextNonce(client: ChainClient, address: Address): Promise<
   return Math.max(shown, Number(recall(client, `nonce ${address}`) ?? 0));
 }
 
+/** A node may take a transaction and never answer, so a local account tells its hash as soon as it has signed. */
+function telling(account: Account, tell: (hash: Hash) => void): Account {
+  if (account.type !== "local") return account;
+  const signTransaction: typeof account.signTransaction = async (transaction, options) => {
+    const signed = await account.signTransaction(transaction, options);
+    tell(keccak256(signed));
+    return signed;
+  };
+  return { ...account, signTransaction };
+}
+
 /** As `send`, for a caller that has the account's turn. `spareGas` is added to the estimate. */
 export async function sendNow(
   client: ChainClient,
@@ -104,8 +119,9 @@ export async function sendNow(
   const sendAndFollow = async () => {
     const nonce =
       account.type === "local" && !account.nonceManager ? await nextNonce(client, account.address) : undefined;
-    const hash = await sendTransaction(client, { account, ...call, gas, nonce });
-    onStep?.({ name, hash });
+    const tell = (hash: Hash) => onStep?.({ name, hash }),
+      hash = await sendTransaction(client, { account: telling(account, tell), ...call, gas, nonce });
+    if (account.type !== "local") tell(hash);
     const followed = await followTransaction(client, { hash, isSent: true });
     if (nonce !== undefined) remember(client, `nonce ${account.address}`, BigInt(nonce + 1));
     return { hash, ...followed };

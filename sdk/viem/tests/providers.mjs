@@ -2,8 +2,8 @@
 // It runs on the chain of tests/testnet/features_walk.py, and deposits two units of the test token. With OWN, a
 // token of the account's that is not exported yet, it tries mirrors and orders instead, for portal_walk.py.
 import assert from "node:assert/strict";
-import { connect, followTransaction, selectChain, tandemActions, testTokenAbi } from "@tandem/viem";
-import { createWalletClient, custom, isHex, toHex } from "viem";
+import { connect, encryptTransaction, followTransaction, selectChain, tandemActions, testTokenAbi } from "@tandem/viem";
+import { createWalletClient, custom, isHex, keccak256, toHex } from "viem";
 import { generatePrivateKey, privateKeyToAccount } from "viem/accounts";
 
 const { KEY, RPC, L1, TOKEN: token, OWN: own } = process.env;
@@ -101,10 +101,53 @@ async function paysForOthersWhileItsOwnEnvelopeIsClosed() {
   for (const hash of hashes) assert.equal((await client.getTransactionReceipt({ hash })).status, "success");
 }
 
+/** A new client whose node gives what `answer` returns, unless that is undefined. */
+function behind(answer) {
+  const request = async (call) => (await answer(call)) ?? client.request(call);
+  return createWalletClient({ account, chain: client.chain, transport: custom({ request }, { retryCount: 0 }) });
+}
+
+async function refusesEtherForAnAddressWithoutItsCode() {
+  const { bridge, chain } = await client.getContracts(),
+    passer = "0x4200000000000000000000000000000000000016",
+    nonce = (await client.getTransactionCount(account)) + 1,
+    fields = { chainId: client.chain.id, nonce, value: 1n, gas: 100_000n, gasPrice: 10n ** 11n },
+    paying = async (to) => ({ serializedTransaction: await account.signTransaction({ ...fields, to }) }),
+    questions = new Set();
+  for (const to of [(await client.getTwin({})).address, passer, bridge.address, chain.address]) {
+    const asked = [],
+      node = behind((call) => asked.push(call) && (call.method === "eth_getCode" ? "0x" : undefined)),
+      user = node.extend(tandemActions({ l1 }));
+    await assert.rejects(user.encryptTransaction(await paying(to)), /would be lost/);
+    questions.add(JSON.stringify(asked));
+    await assert.rejects(encryptTransaction(node, await paying(to)), /would be lost/);
+    await assert.rejects(user.forceTransaction(await paying(to)), /would be lost/);
+    await assert.rejects(user.forceCall({ to, value: 1n, gas: 100_000n }), /would be lost/);
+  }
+  assert.equal(questions.size, 1, "the node cannot tell whom an encrypted payment is for");
+  await client.encryptTransaction(await paying(passer));
+}
+
+async function tellsTheHashAlthoughTheNodeDoesNotAnswer() {
+  let hash, raw;
+  const onStep = (step) => (hash = step.hash),
+    user = behind(({ method, params }) => {
+      if (method === "eth_sendRawTransaction") throw new Error(`no answer to ${(raw = params[0])}`);
+    }).extend(tandemActions({ l1 }));
+  await assert.rejects(user.withdraw({ amount: 1n, onStep }), /no answer/);
+  assert.equal(hash, keccak256(raw));
+  await assert.rejects(user.sendEncryptedTransaction({ to, gas: 21_000n, onStep }), /no answer/);
+  await client.sendRawTransaction({ serializedTransaction: raw });
+  const { receipt } = await followTransaction(client, { hash, isSent: true });
+  assert.equal(receipt.to, to.toLowerCase());
+}
+
 if (own) {
   await wrapsAndFillsThroughLaggingProviders();
 } else {
   await Promise.all([depositsThroughALaggingProvider(), paysForOthersWhileItsOwnEnvelopeIsClosed()]);
   for (const value of [1n, 0n]) await followsAReplacement(value);
   await refusesAnotherChainWithItsId();
+  await refusesEtherForAnAddressWithoutItsCode();
+  await tellsTheHashAlthoughTheNodeDoesNotAnswer();
 }
