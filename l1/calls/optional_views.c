@@ -1,6 +1,7 @@
 #include "l1/calls/optional_views.h"
 
 #include "l1/calls/calls.h"
+#include "l1/calls/pinned.h"
 
 static enum td_error unless_lacking(enum td_error err)
 {
@@ -25,17 +26,28 @@ enum td_error node_l1_read_council(const struct node_l1_at *at, const struct td_
     return err == TD_E_NOTFOUND ? TD_OK : err;
 }
 
-enum td_error node_l1_read_peers(const struct node_l1_at *at, const struct td_addr *chain,
-                                 struct node_l1_contracts *out)
+enum td_error node_l1_read_contracts(const struct node_l1_at *at, const struct td_addr *chain,
+                                     uint64_t l1_chain_id, struct node_l1_contracts *out)
 {
-    enum td_error err = node_l1_read_council(at, chain, &out->council);
+    const struct l1_view views[] = {
+        abi_chain_registry(&out->registry), abi_chain_verifier_hub(&out->verifier_hub),
+        abi_chain_message_hub(&out->message_hub), abi_chain_governor(&out->timelock)};
+    enum td_error err = TD_OK;
+    *out = (struct node_l1_contracts){};
+    for (size_t i = 0; err == TD_OK && i < sizeof views / sizeof views[0]; i++)
+        err = node_l1_view(at, chain, views[i]);
+    if (err == TD_OK)
+        err = node_l1_read_council(at, chain, &out->council);
     if (err != TD_OK || td_addr_is_zero(&out->council))
         return err;
     err = node_l1_view(at, chain, abi_chain_bridge(&out->bridge));
     if (err == TD_OK)
         err = node_l1_view(at, chain, abi_chain_rewards(&out->rewards));
-    return err == TD_OK ? node_l1_view(at, &out->bridge, abi_bridge_l2_bridge(&out->l2_bridge))
-                        : err;
+    if (err != TD_OK)
+        return err;
+    out->advance = node_pinned_address(NODE_PINNED_ADVANCE, l1_chain_id, &out->bridge);
+    out->lockbox = node_pinned_address(NODE_PINNED_LOCKBOX, l1_chain_id, &out->bridge);
+    return node_l1_view(at, &out->bridge, abi_bridge_l2_bridge(&out->l2_bridge));
 }
 
 enum td_error node_l1_read_previous_registry(const struct node_l1_at *at,

@@ -30,11 +30,11 @@ static inline uint64_t node_l1_entry_without_table(uint64_t version)
  * replace the council, so a daemon has to ask again. */
 TD_MUST_CHECK enum td_error node_l1_read_council(const struct node_l1_at *at,
                                                  const struct td_addr *chain, struct td_addr *out);
-/* Reads the council, bridge, rewards and L2 bridge into *out, where they stay zero for release 0.1.
- */
-TD_MUST_CHECK enum td_error node_l1_read_peers(const struct node_l1_at *at,
-                                               const struct td_addr *chain,
-                                               struct node_l1_contracts *out);
+/* Reads the chain's other contracts; the council and all behind it are zero for release 0.1. */
+TD_MUST_CHECK enum td_error node_l1_read_contracts(const struct node_l1_at *at,
+                                                   const struct td_addr *chain,
+                                                   uint64_t l1_chain_id,
+                                                   struct node_l1_contracts *out);
 /* Reads the registry that this one has replaced; zero without one, as for release 0.1's. */
 TD_MUST_CHECK enum td_error node_l1_read_previous_registry(const struct node_l1_at *at,
                                                            const struct td_addr *registry,

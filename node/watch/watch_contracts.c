@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/core/keccak.h"
-#include "l1/calls/pinned.h"
 #include "node/watch/watch_internal.h"
 
 /* Older sets that one lookup reads: other work waits meanwhile. */
@@ -161,22 +160,12 @@ static void answer_set(struct node_l1_watch *w, enum node_l1_asker asker)
 
 static void read_contracts(struct node_l1_watch *w)
 {
-    struct node_l1_contracts c = {.registry = {{0}}};
+    struct node_l1_contracts c;
     struct node_l1_at at;
-    const struct l1_view views[] = {
-        abi_chain_registry(&c.registry), abi_chain_verifier_hub(&c.verifier_hub),
-        abi_chain_message_hub(&c.message_hub), abi_chain_governor(&c.timelock)};
-    if (w->inputs.head.time < w->contracts_due || readable_head(w, &at) != TD_OK)
+    if (w->inputs.head.time < w->contracts_due || readable_head(w, &at) != TD_OK ||
+        node_l1_read_contracts(&at, &w->config.contract, w->config.chain_id, &c) != TD_OK ||
+        td_addr_is_zero(&c.registry))
         return;
-    for (size_t i = 0; i < sizeof views / sizeof views[0]; i++)
-        if (read_view(&at, &w->config.contract, views[i]) != TD_OK || td_addr_is_zero(&c.registry))
-            return;
-    if (node_l1_read_peers(&at, &w->config.contract, &c) != TD_OK)
-        return;
-    if (!td_addr_is_zero(&c.bridge)) {
-        c.advance = node_pinned_address(NODE_PINNED_ADVANCE, w->config.chain_id, &c.bridge);
-        c.lockbox = node_pinned_address(NODE_PINNED_LOCKBOX, w->config.chain_id, &c.bridge);
-    }
     w->contracts_due = w->inputs.head.time + CONTRACTS_SECONDS;
     pthread_mutex_lock(&w->mutex);
     w->contracts = c;

@@ -18,6 +18,7 @@
 #include "l1/calls/entries.h"
 #include "l1/era/home.h"
 #include "services/escape/batch.h"
+#include "services/escape/beneficiary.h"
 #include "services/escape/proof.h"
 #include "services/escape/stage.h"
 #include "services/txmgr/txmgr.h"
@@ -385,6 +386,11 @@ static pid_t start_worker(const struct node_cli *cli)
 
 static int open_account(struct escape *e)
 {
+    char why[NODE_BENEFICIARY_TEXT_BYTES];
+    const enum td_error err = node_beneficiary_check(&e->l1, &e->genesis, &e->o.beneficiary, why);
+    if (err != TD_OK)
+        return err == TD_E_RANGE ? FAIL(e, NODE_EXIT_USAGE, "--beneficiary: %s", why)
+                                 : FAIL(e, NODE_EXIT_UNAVAILABLE, "L1: %s", l1_rpc_why(e->l1.rpc));
     const struct l1_txmgr_config config = {.cli = e->o.cli,
                                            .err = e->o.err,
                                            .role = L1_ROLE_ESCAPE,

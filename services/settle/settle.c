@@ -18,6 +18,7 @@
 
 #include "base/core/hex.h"
 #include "common/exit_codes.h"
+#include "services/escape/beneficiary.h"
 #include "services/settle/legacy/legacy.h"
 
 /* An obstacle that lasts is logged again after this time. */
@@ -200,6 +201,20 @@ static int send_due(struct settle *s)
     return NODE_EXIT_OK;
 }
 
+/* It needs the contracts, which may reach L1 after this daemon has started. */
+static bool check_beneficiary(struct settle *s)
+{
+    char why[NODE_BENEFICIARY_TEXT_BYTES];
+    if (s->is_beneficiary_checked)
+        return true;
+    const enum td_error err =
+        node_beneficiary_check(&s->l1, s->config.genesis, &s->beneficiary, why);
+    s->is_beneficiary_checked = err == TD_OK;
+    if (err == TD_E_RANGE)
+        (void)prover_fail(&s->c, NODE_EXIT_CONFIG, "l1.beneficiary: %s", why);
+    return err != TD_E_RANGE;
+}
+
 static int round_of(struct settle *s)
 {
     char resubmit[NODE_PATH_BYTES];
@@ -207,6 +222,8 @@ static int round_of(struct settle *s)
     s->waits[0] = '\0';
     s->obstacle = L1_OBSTACLE_NONE;
     bool running = settle_follow(s);
+    if (running && !check_beneficiary(s))
+        return NODE_EXIT_CONFIG;
     s->hurry = running && s->txmgr.sender != NULL && unlink(resubmit) == 0;
     if (running && !settle_choose_guest(s))
         return stop(s, NODE_EXIT_CONFIG, "the guest that L1 lists cannot be loaded");

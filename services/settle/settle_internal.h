@@ -299,10 +299,11 @@ struct settle {
     struct settle_escape *escape; /* NULL until there is an escape batch to check */
     struct node_turn evicting;
     struct td_addr beneficiary; /* of l1.beneficiary; zero: the sender's account */
-    uint64_t pieces_batch;      /* of version 1, whose data is being published, */
-    size_t piece_bytes;         /* in pieces of this size; 0: none is */
-    bool hurry;                 /* this round it is our turn, whatever for: `tandem l1 resubmit` */
-    uint64_t forgotten;         /* batches whose blocks the archive no longer has */
+    bool is_beneficiary_checked;
+    uint64_t pieces_batch; /* of version 1, whose data is being published, */
+    size_t piece_bytes;    /* in pieces of this size; 0: none is */
+    bool hurry;            /* this round it is our turn, whatever for: `tandem l1 resubmit` */
+    uint64_t forgotten;    /* batches whose blocks the archive no longer has */
     uint8_t calldata[L1_TX_BYTES_MAX];
 
     struct node_settling told;
