@@ -81,11 +81,14 @@ static bool force_signed(struct l1_session *s)
     uint8_t raw[EXEC_INBOX_DATA_BYTES_MAX];
     char hash[TD_HASH_TEXT_BYTES];
     struct exec_inbox_op op = {.kind = EXEC_INBOX_RAW, .data.ptr = raw};
+    bool started;
     if (!read_hex(s, "the transaction", bridge_options(s)->argument, raw, &op.data.len) ||
         !learn_chain_id(s) || !check_transaction(s, op.data) ||
         !session_begin(s, "force %s", hash_text(hash, op.data)))
         return false;
     session_say(s, "forcing transaction %s", hash);
+    if (!session_started(s, &(struct session_step){.name = NAME}, &started))
+        return false;
     return td_addr_is_zero(&s->contract) ? force_without_bridge(s, NAME, op.data)
                                          : bridge_submit(s, NAME, &op);
 }

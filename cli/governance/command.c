@@ -120,6 +120,10 @@ static int dispatch(enum node_gov_command command, FILE *out, FILE *err, int arg
     if (code == NODE_EXIT_OK && o.print && s->cold.file != NULL)
         code =
             node_cli_fail(&cli, err, NODE_EXIT_USAGE, "--unsigned prints too; leave --print out");
+    if (code == NODE_EXIT_OK && o.proofs != NULL && s->cold.file != NULL)
+        code =
+            node_cli_fail(&cli, err, NODE_EXIT_USAGE,
+                          "--proofs and --unsigned exclude each other: that file distributes none");
     if (code == NODE_EXIT_OK && !cli.help)
         code = node_cli_load(&cli, err);
     if (code == NODE_EXIT_OK && !cli.help && command == NODE_GOV_REPAIR && o.after == NULL) {

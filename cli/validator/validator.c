@@ -214,6 +214,7 @@ static const char USAGE[] =
     "  --again         join: the payment that --unsigned wrote last will never be sent\n"
     "  --registry ADDR join: a successor that waits; exit: only the registry that was replaced\n"
     "  --l1 URL        a node of L1; else [l1] endpoints\n\n"
+    "With --json, one that sends prints its `transactions`, and any unsigned `calls`.\n"
     "Interrupted, each goes on when it is run again.\n"
     "Exit: 0 done, or only waiting is left; 1 refused; 69 L1 does not answer.";
 
@@ -236,6 +237,28 @@ static const struct {
     {"restart", "validator restart", validator_restart,
      "--sender --send --out --yes --discard --force", NODE_CLI_WORDS_MAX},
 };
+
+/* With --json, what a command that sends has to say goes to standard error. */
+static int run_command(struct validator_command *v, size_t which)
+{
+    struct prover_command *c = &v->l1.prover;
+    int (*run)(struct validator_command *) = COMMANDS[which].run;
+    FILE *out = c->out;
+    if (c->cli.json &&
+        (v->send || run == validator_join || run == validator_exit || run == validator_slash)) {
+        v->result = json_pack("{s:[]}", "transactions");
+        c->out = c->err;
+    }
+    int code = run(v);
+    if (code == VALIDATOR_NOTED || (code == NODE_EXIT_OK && v->l1.cold.calls != NULL))
+        code = l1_unsigned_finish(&v->l1.cold, &c->cli, c->err, v->l1.rpc, c->out, v->result);
+    if (v->result != NULL) {
+        (void)json_dumpf(v->result, out, JSON_COMPACT);
+        (void)fputc('\n', out);
+    }
+    json_decref(v->result);
+    return code;
+}
 
 static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
 {
@@ -276,9 +299,7 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
     if (code == NODE_EXIT_OK && !cli->help)
         code = l1_unsigned_open(&v->l1.cold, cli, err, v->l1.sender);
     if (code == NODE_EXIT_OK && !cli->help)
-        code = COMMANDS[which].run(v);
-    if (code == VALIDATOR_NOTED || (code == NODE_EXIT_OK && v->l1.cold.calls != NULL))
-        code = l1_unsigned_finish(&v->l1.cold, cli, err, v->l1.rpc, out, NULL);
+        code = run_command(v, which);
     l1_unsigned_close(&v->l1.cold);
     l1_txmgr_close(&v->txmgr);
     l1_rpc_free(v->l1.rpc);

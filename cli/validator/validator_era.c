@@ -21,6 +21,8 @@ static int sign_or_send(struct validator_command *v, int (*run)(const struct nod
     const size_t taken = validator != NULL ? 1u : 0u;
     if (v->send != (cli->word_count > taken))
         return VALIDATOR_FAIL(v, NODE_EXIT_USAGE, "signatures, or files of them, go with --send");
+    if (v->send && v->out_file != NULL)
+        return VALIDATOR_FAIL(v, NODE_EXIT_USAGE, "--out and --send exclude each other");
     const int code = v->send ? validator_open(v) : l1_open_to_sign(&v->l1);
     const struct node_era_command c = {.cli = cli,
                                        .out = v->l1.prover.out,

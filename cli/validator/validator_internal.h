@@ -25,6 +25,7 @@ struct validator_command {
     struct node_stake own;  /* of that key */
     struct td_addr account; /* that sends */
     struct l1_txmgr txmgr;  /* closed if l1.cold is in use */
+    json_t *result;         /* of a command that sends, with --json; else NULL */
 };
 
 /* In place of an exit code: a call for a cold account is noted, and what follows depends on it. */

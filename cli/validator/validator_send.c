@@ -61,6 +61,10 @@ int validator_send(struct validator_command *v, const char **refusal, const char
     if (end.stage == L1_STAGE_REFUSED)
         return refuse(v, refusal, end.reason);
     td_hash_print(tx, &end.tx);
+    if (v->result != NULL)
+        (void)json_array_append_new(
+            json_object_get(v->result, "transactions"),
+            json_pack("{s:s, s:s, s:I}", "step", what, "hash", tx, "block", (json_int_t)end.block));
     fprintf(v->l1.prover.out, "%s: done in block %" PRIu64 " of L1, %s\n", what, end.block, tx);
     fflush(v->l1.prover.out);
     return NODE_EXIT_OK;

@@ -23,7 +23,7 @@ from tools.lib.abi import BATCH, GWEI, calldata, word
 from tools.lib.process import Process, run
 from tools.lib.rpc import page
 from tools.lib.waiting import until
-from tools.lib.wallet import FIRST_KEY
+from tools.lib.wallet import DEV_KEYS, FIRST_KEY, Key, unsigned
 
 SETTLE = "0xf1e941b6d98637aa432c2d9157c2cfe25639a921"  # the home's l1.keystore
 OLD_VERIFIER = "0x82dc47734901ee7d4f4232f398752cb9dd5daccc"
@@ -131,6 +131,16 @@ class SharedAccount(Case):
         if not lost and code == 0:
             self.assertEqual(done.json().get("resumed", ""), offered and done.json()["l1Transaction"])
         return offered
+
+    def test_a_forced_transaction_whose_result_was_lost_is_named(self) -> None:
+        self.l1("evm_setAutomine", True)
+        self.addCleanup(self.l1, "evm_setAutomine", False)
+        before = self.requests()
+        words = (TANDEM, "force", Key(DEV_KEYS[1]).signed(unsigned(0, DEPLOYER, 1)), "--no-wait", "--json", "--home",
+                 self.home, "--sender", self.net / "l1/deployer", "--l1", self.l1.url, "--l1.confirmations", "latest")
+        run("sh", "-c", '"$@" >/dev/full', "-", *words, code=74)
+        done = run(*words).json()
+        self.assertEqual((done.get("resumed"), self.requests()), (done["l1Transaction"], before + 1))
 
     def test_a_deposit_whose_result_was_lost_is_named_and_repeated_only_on_request(self):
         before = self.requests()

@@ -111,6 +111,7 @@ class ColdOwner(OnNetwork):
         self.file.write_text(json.dumps({"meta": {"name": "tandem validator join"}}))
         said = self.cold(stranger, *join[:-1], "2ether", node=NEWCOMER, code=1)
         self.assertTrue("belongs to" in said and not self.file.exists(), said)
+        self.assertIn("exclude each other", self.cold(owner, "rewards", "claim", "--proofs", 1, code=64))
         self.assertIn("--sender", self.cold(owner, "l1", "upgrade", "--back", code=64))
         net.warp(SEAL_S)
         net.await_l1("the newcomer signs", lambda: self.states()[member] == "signs")
