@@ -24,6 +24,7 @@ static const char USAGE[] =
     "  --inbox-rate GAS  of requests a second that pays no surcharge, 5000 to 32000\n"
     "  --fund AMT        for the owner of each stake\n"
     "  --deposit AMT --for LIST  deposit that much for each of these addresses at the start\n"
+    "  --trust-recipient  accept any fee vault, and deposits for contracts of L1, such as a Safe\n"
     "  --wait            for a factory that is not on L1 yet\n"
     "  --dry-run         print the steps and their cost, and send nothing\n\n"
     "Exit: 0 done; 1 refused; 69 L1 does not answer; 78 genesis, account or options do not fit.";
@@ -73,6 +74,7 @@ static int create(FILE *out, FILE *err, int argc, char **argv)
                                           {"--fund", NULL, &c->gift},
                                           {"--deposit", NULL, &c->deposit},
                                           {"--for", NULL, &c->deposit_for},
+                                          {"--trust-recipient", &c->trust_recipient, NULL},
                                           {"--wait", &c->wait, NULL},
                                           {"--dry-run", &c->dry_run, NULL}};
     const struct node_cli_spec spec = {.command = "chain create",

@@ -134,11 +134,13 @@ static const struct {
      "  --council LIST    twelve addresses with commas; none (the default); or development\n"
      "  --governance STAGE  stage1 (the default); or stage2: upgrades wait 45 days, and the\n"
      "                    council acts only on a proven fault\n"},
-    {"deploy", "  --data MODE       deploy: rollup (the default); or validium or volition, with\n"
-               "  --committee LIST  up to 16 addresses with commas; or development\n"
-               "  --admission ADDR  deploy: validators join only when this account admits them\n"
-               "  --no-council      deploy: accept that nobody can freeze a production chain\n"
-               "  --open            deploy: accept that anybody can buy its quorum\n"},
+    {"deploy",
+     "  --data MODE       deploy: rollup (the default); or validium or volition, with\n"
+     "  --committee LIST  up to 16 addresses with commas; or development\n"
+     "  --admission ADDR  deploy: validators join only when this account admits them\n"
+     "  --no-council      deploy: accept that nobody can freeze a production chain\n"
+     "  --open            deploy: accept that anybody can buy its quorum\n"
+     "  --trust-recipient  deploy: accept any fee vault and genesis balance, such as a Safe's\n"},
     {"deploy upgrade",
      "  --inbox-rate GAS  of requests a second that pays no surcharge; else from the genesis\n"},
     {"upgrade", "  --capacity UNITS  upgrade: declare what the provers sustain a second; sets the "
@@ -240,6 +242,7 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
         {.name = "--capacity", .value = &c->choices.capacity},
         {.name = "--no-council", .seen = &c->no_council},
         {.name = "--open", .seen = &c->open},
+        {.name = "--trust-recipient", .seen = &c->trust_recipient},
         {.name = "--back", .seen = &c->choices.back},
         {.name = "--test-token", .seen = &c->choices.test_token},
         {.name = "--registry", .value = &c->registry},

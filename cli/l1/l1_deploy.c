@@ -15,7 +15,6 @@
 #include "common/exit_codes.h"
 #include "common/keys/keystore.h"
 #include "home/argument.h"
-#include "l1/calls/timelock.h"
 #include "l1/deploy/factory.h"
 
 struct deploying {
@@ -185,19 +184,18 @@ static int open_account(struct deploying *d)
 static void warn_of_governor(struct deploying *d)
 {
     const struct l1_command *c = d->c;
-    uint8_t code[3u + TD_ADDR_BYTES]; /* a delegation */
-    struct l1_head head;
-    size_t len = 0;
+    struct node_l1_at at = {.rpc = c->rpc};
+    bool is_contract = false;
     if (c->genesis.development || c->by_factory)
         return;
-    enum td_error err = l1_rpc_head(c->rpc, L1_LATEST, &head);
+    enum td_error err = l1_rpc_head(c->rpc, L1_LATEST, &at.head);
     if (err == TD_OK)
-        err = l1_rpc_code(c->rpc, &d->in.governor, &head, code, sizeof code, &len);
-    if (err == TD_OK && node_l1_is_plain_key(td_bytes_of(code, len)))
+        err = l1_is_contract(&at, &d->in.governor, &is_contract);
+    if (err == TD_OK && !is_contract)
         node_cli_warn(&c->prover.cli, c->prover.err,
                       "the governor is a plain key, whose thief can be neither vetoed nor "
                       "replaced\nName a multisig, such as a Safe, with --governor");
-    else if (err != TD_OK && err != TD_E_NOSPACE)
+    else if (err != TD_OK)
         node_cli_warn(&c->prover.cli, c->prover.err,
                       "cannot check that the governor is a contract: %s", l1_rpc_why(c->rpc));
 }
@@ -288,6 +286,8 @@ static int deploy(struct deploying *d)
         code = l1_wrap_key(d->c, &d->in.choices, &d->in.wrap_key);
     if (code == NODE_EXIT_OK)
         code = d->c->by_factory ? plan_in_factory(d) : make_plan(d);
+    if (code == NODE_EXIT_OK)
+        code = l1_check_recipients(d->c, &d->plan, &d->in.deposits, earlier);
     if (code == NODE_EXIT_OK) {
         warn_of_governor(d);
         code = earlier ? NODE_EXIT_OK : confirm_risks(d);

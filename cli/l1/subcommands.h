@@ -15,7 +15,7 @@ struct l1_command {
     const char *url, *sender, *contracts, *source, *governor, *unit, *gift, *owner, *registry;
     struct node_l1_choice_flags choices;
     const char *deposit, *deposit_for;
-    bool upgrade, wait, dry_run, no_council, open, provisional;
+    bool upgrade, wait, dry_run, no_council, open, provisional, trust_recipient;
     struct plonk_key wrap_key;
     bool by_factory;          /* the command is `tandem chain create` */
     const char *genesis_file; /* NULL: the home's */
@@ -63,6 +63,14 @@ int l1_wrap_key(struct l1_command *c, const struct node_l1_choices *choices,
 /* After l1_open: whether a started chain has what the given flags choose, as `in` holds it.  With
  * `upgrades`, what an upgrade will bring is left out.  A development chain only gets a warning. */
 int l1_check_choices(struct l1_command *c, const struct node_l1_plan_input *in, bool upgrades);
+
+/* After l1_open: fails if a production chain's tips, genesis balances or first deposits would go to
+ * an address that nobody has on L2.  The genesis of a `started` chain is past choosing. */
+int l1_check_recipients(struct l1_command *c, const struct node_l1_plan *plan,
+                        const struct node_l1_deposits *deposits, bool started);
+/* Reads whether L1 has a contract there, which no key controls.  Errors: l1_rpc_why. */
+TD_MUST_CHECK enum td_error l1_is_contract(const struct node_l1_at *at, const struct td_addr *addr,
+                                           bool *out);
 
 /* With the validator key of `home`. */
 int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_addr *registry,

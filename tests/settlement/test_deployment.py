@@ -8,6 +8,7 @@ in a snapshot of that L1, and `verify` has to name it."""
 import contextlib
 import json
 import os
+import pathlib
 import pty
 import re
 import shutil
@@ -33,6 +34,7 @@ DEPLOYER = "0xa0Ee7A142d267C1f36714E4a8F75612F20a79720"
 CREATOR = "0x70997970C51812dc3A010C7d01b50e0d17dc79C8"  # anvil's second account
 CREATOR_KEY = "59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d"
 STRANGER = "0x" + "5a" * 20
+L1_ONLY = "0x" + "5b" * 20  # gets code on L1, as a Safe has
 DELAY_S = 60  # of a development chain's timelock and unbonding
 RULES_SLOT = 6  # tests/settlement/l1/layout.txt
 INITIALIZED = 0xf0c57e16840df040f15088dc2f81fe391c3923bec73e23a9662efc9c229c6a00  # the slot of Initializable
@@ -475,16 +477,34 @@ class NewChain(Case):
 
     def test_a_production_chain_with_a_gatekeeper_refills_in_three_days(self):
         self.start_l1()
-        self.make_production()
+        self.make_production(feeVault=L1_ONLY)
+        self.l1("anvil_setCode", L1_ONLY, RETURNS_TRUE)
         chosen = ["--governor", STRANGER, "--admission", STRANGER, "--no-council"]
         self.assertIn("may own the stake", self.deploy(*chosen, self.homes[1], code=64))
-        self.assertIn("allowance refill 3 d", self.deploy(*chosen))
+        self.check_genesis_recipients(*chosen)
+        self.assertIn("allowance refill 3 d", self.deploy(*chosen, "--trust-recipient"))
         self.verify()
         self.assertEqual(self.read(self.at["registry"], "refillTime()"), 3 * 86400)
         for check in (self.check_a_rerun_with_other_choices, self.check_a_newcomers_owner,
                       self.check_a_factorys_production_chains):
             with self.subTest(check.__name__):
                 check()
+
+    def check_genesis_recipients(self, *chosen: str) -> None:
+        genesis, draft = json.loads((self.homes[0] / "genesis.json").read_text()), self.net / "draft.json"
+        for changes, why in (({}, "feeVault: .* a contract on L1"),
+                             ({"feeVault": "0x42" + "00" * 18 + "11"}, "feeVault: it would be lost.* OP Stack"),
+                             ({"feeVault": STRANGER, "alloc": {L1_ONLY: {"balance": "0x2"}}}, "alloc: .* on L1"),
+                             ({"feeVault": self.chain}, "the chain's contract on L1")):
+            draft.write_text(json.dumps(genesis | changes))
+            self.assertRegex(self.deploy(*chosen, "--genesis", draft, "--back", code=1), why)
+        self.assertEqual(self.l1.nonce(DEPLOYER), 0)
+
+    def check_a_beneficiary_must_be_able_to_claim(self, home: pathlib.Path, genesis: pathlib.Path) -> None:
+        run(TANDEM, "init", "--home", home, "--genesis", genesis)
+        for *words, code in ("settle", "--prover.mode=off", "--l1.beneficiary", 78), ("escape", "--beneficiary", 64):
+            self.assertIn("is the bridge on L1, and could never claim",
+                          self.tandem(*words, self.at["bridge"], home=home, code=code))
 
     def check_a_rerun_with_other_choices(self):
         self.assertIn("on L1 already", self.deploy("--governor", STRANGER, "--admission", STRANGER, "--no-council",
@@ -521,8 +541,13 @@ class NewChain(Case):
         self.assertIn("would own the registry", self.tandem(*create, code=64))
         self.assertEqual(self.l1.nonce(CREATOR), 0)
         create += ["--admission", STRANGER, "--deposit", "3ether", "--for"]
-        self.tandem(*create, STRANGER)
         info = json.loads(create[3].read_text())
+        self.assertIn("add --trust-recipient", self.tandem(*create, L1_ONLY, code=1))
+        self.tandem(*create, L1_ONLY, "--trust-recipient", "--dry-run")
+        for own in info["l1"]["contract"], self.l1.address(self.at["bridge"], "l2Bridge()"):
+            self.assertIn("would be lost", self.tandem(*create, own, "--trust-recipient", code=1))
+        self.tandem(*create, STRANGER)
+        self.check_a_beneficiary_must_be_able_to_claim(create[6], create[3])
         registry = self.l1.address(info["l1"]["contract"], "registry()")
         owner = self.l1.address(registry, "validatorOf(address)", info["validators"][0]["address"])
         self.assertEqual(owner.lower(), STRANGER)
@@ -736,7 +761,10 @@ class NewChain(Case):
         self.assertRegex(validator("join", "--stake", "2ether", code=1),
                          "AllowanceExceeded.*has 1ether now.*refills in 10 seconds")
         self.assertIn("seal: done", validator("join", "--stake", "1ether"))
-        for home in range(4):
+        sent = self.tandem("validator", "exit", "--json")["transactions"][0]
+        self.assertEqual((sent["step"], self.l1.receipt(sent["hash"])["status"]), ("unstake", "0x1"))
+        self.assertIn("exclude each other", self.tandem("validator", "restart", "--send", "x", "--out", "y", code=64))
+        for home in range(1, 4):
             self.assertIn("unstake: done", self.tandem("validator", "exit", home=home))
         self.assertIn("no validator is left", validator("exit"))
 
