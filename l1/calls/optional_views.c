@@ -34,8 +34,11 @@ enum td_error node_l1_read_contracts(const struct node_l1_at *at, const struct t
         abi_chain_message_hub(&out->message_hub), abi_chain_governor(&out->timelock)};
     enum td_error err = TD_OK;
     *out = (struct node_l1_contracts){};
-    for (size_t i = 0; err == TD_OK && i < sizeof views / sizeof views[0]; i++)
+    for (size_t i = 0; err == TD_OK && i < sizeof views / sizeof views[0]; i++) {
         err = node_l1_view(at, chain, views[i]);
+        if (td_addr_is_zero(&out->registry)) /* not started: the node asks again at every block */
+            return err;
+    }
     if (err == TD_OK)
         err = node_l1_read_council(at, chain, &out->council);
     if (err != TD_OK || td_addr_is_zero(&out->council))
