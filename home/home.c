@@ -596,8 +596,11 @@ int node_home_guard_set_retired(const char *path, bool retired)
 enum td_error node_home_guard_check(const char *path, struct store_error *error)
 {
     char mark[RETIRED_PATH_BYTES];
-    if (td_file_is_missing(retired_path(mark, path)))
-        return TD_OK;
+    if (access(retired_path(mark, path), F_OK) != 0) {
+        const int cause = errno;
+        (void)snprintf(error->text, sizeof error->text, "%.160s: %s", mark, strerror(cause));
+        return cause == ENOENT ? TD_OK : TD_E_IO;
+    }
     (void)snprintf(error->text, sizeof error->text,
                    "it has been exported, so the key may be signing elsewhere");
     return TD_E_CANCELLED;

@@ -1,9 +1,11 @@
 #define _POSIX_C_SOURCE 200809L
 #include "node/shell/halt.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "base/host/folder.h"
@@ -30,8 +32,16 @@ void shell_halt_store(const struct node_shell *s, enum node_code code, const cha
 bool shell_halt_check(const struct node_shell *s, struct node_shell_error *error)
 {
     char path[PATH_MAX];
-    if (!path_of(path, s) || access(path, F_OK) != 0)
+    if (!path_of(path, s))
         return true;
+    if (access(path, F_OK) != 0) {
+        /* Opening the guard reports a folder that is none, or that may not be entered. */
+        if (errno == ENOENT || errno == ENOTDIR || errno == EACCES)
+            return true;
+        (void)snprintf(error->text, sizeof error->text, "%.180s: %s", path, strerror(errno));
+        error->exit_code = NODE_EXIT_IO;
+        return false;
+    }
     (void)snprintf(error->text, sizeof error->text,
                    "this node has halted for safety, and %.180s says why\nSee "
                    "docs/operate/troubleshooting.md, \"Safety halt\"",

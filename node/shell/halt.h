@@ -5,5 +5,5 @@
 #include "node/shell/shell_internal.h"
 
 void shell_halt_store(const struct node_shell *s, enum node_code code, const char *what);
-/* False, with *error filled, if a halt is stored. */
+/* False, with *error filled, if a halt is stored or the disk cannot tell. */
 bool shell_halt_check(const struct node_shell *s, struct node_shell_error *error);
