@@ -125,7 +125,7 @@ class Portal(Browser):
 
     def fill(self, field: str, text: str) -> None:
         self.value(f"(e => {{ e.value = {json.dumps(text)}; for (const type of ['input', 'change']) "
-                   f"e.dispatchEvent(new Event(type)); }})(document.getElementById('{field}'))")
+                   f"e.dispatchEvent(new Event(type, {{bubbles: true}})); }})(document.getElementById('{field}'))")
 
     def press(self, button: str, outcome: str, amount: str = "", token: str = "") -> None:
         """A button of the form; "show" is the one that connects a wallet."""

@@ -40,7 +40,7 @@ class Clients:
         user, self.users = net.accounts[0], [Account(net, f"s{n}", topic(f"user {n}")) for n in range(len(BEHAVIOURS))]
         for one in self.users:
             net.l1.set_balance(one.address, 10 * ETHER)
-            pay(net.l2, one.address, 10 * ETHER)
+            net.l2.receipt(pay(net.l2, one.address, 10 * ETHER))
         user.send(net.l2, OWNER, "--value", ETHER)
         self.block = int(user.send(net.l2, "--create", "0x61200080600a5f395ff3" + CODE)["blockNumber"], 16)
         net.await_commit(self.block)

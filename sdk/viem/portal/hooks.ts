@@ -63,7 +63,9 @@ export type Task = {
 
 /** The user has turned to something else, so the outcomes of earlier tasks go. */
 export const moveOn = (): void => void changes.dispatchEvent(new Event("move"));
-addEventListener("input", moveOn, { capture: true });
+// Only after the control's own handler: drawing it any earlier would put its old value back.
+addEventListener("input", ({ target }) => (target as HTMLInputElement).type === "text" && moveOn());
+addEventListener("change", moveOn);
 
 const IDLE = { state: "idle", text: "" } as const;
 
