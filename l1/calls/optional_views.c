@@ -29,12 +29,13 @@ enum td_error node_l1_read_council(const struct node_l1_at *at, const struct td_
 enum td_error node_l1_read_contracts(const struct node_l1_at *at, const struct td_addr *chain,
                                      uint64_t l1_chain_id, struct node_l1_contracts *out)
 {
-    const struct l1_view views[] = {
+    struct l1_view views[] = {
         abi_chain_registry(&out->registry), abi_chain_verifier_hub(&out->verifier_hub),
         abi_chain_message_hub(&out->message_hub), abi_chain_governor(&out->timelock)};
     enum td_error err = TD_OK;
     *out = (struct node_l1_contracts){};
     for (size_t i = 0; err == TD_OK && i < sizeof views / sizeof views[0]; i++) {
+        views[i].may_be_longer = true;
         err = node_l1_view(at, chain, views[i]);
         if (td_addr_is_zero(&out->registry)) /* not started: the node asks again at every block */
             return err;
