@@ -14,7 +14,7 @@ QUICK = "--storage.min_free_bytes=0 --prover.mode=off"
 
 
 class Founding(Operator):
-    def register(self):
+    def register_founder(self):
         init = f"tandem init --validator --genesis genesis.json {QUICK} " + " ".join(ports.flags(ports.listening()))
         self.type(init + " " + self.quote(self.type(init, 64), "--owner ADDRESS", ADDRESS=ALICE))
         self.type("tandem genesis add-validator .tandem/registration.json; tandem init --genesis genesis.json")
@@ -28,13 +28,13 @@ class Founding(Operator):
         self.assertEqual(self.quote(self.type(f"rm genesis.json; {new}"), "--capacity UNITS", UNITS="900000"), flag)
         self.assertNotIn("warning", self.type(f"rm genesis.json; {new} {flag}"))
         self.type("sed -i /provingCapacity/d genesis.json")  # as release 0.2 wrote it
-        self.register()
+        self.register_founder()
         self.set(self.type("tandem doctor", None), "prover.max_lag_units", "19440000000")
         self.assertIn("transactions wait above 19440000000", self.type("tandem doctor", None))
 
     def test_a_stopped_validator_with_an_l1_account_is_started_with_settlement(self):
         self.type(f"tandem {' '.join(NEW)} --profile single --l1-chain-id 5 --deployer {ALICE}")
-        self.register()
+        self.register_founder()
         self.assertNotIn("--settle", self.type("tandem status", 69))  # `start` would refuse it without an endpoint
         with socket.socket() as l1:
             l1.bind(("127.0.0.1", 0))
