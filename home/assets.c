@@ -30,7 +30,7 @@ static const struct {
                              {0}},
     [NODE_ASSET_COMMITTED] = {{0}, {true, "/settlement/compiled"}, {0}},
     [NODE_ASSET_ANVIL] = {{true, "/lib/tandem"}, {0}, {0}},
-    [NODE_ASSET_SIMULATOR] = {{true, "/lib/tandem"}, {false, "/sim"}, {0}},
+    [NODE_ASSET_SIMULATOR] = {{true, "/lib/tandem"}, {false, "/testnet/virtual"}, {0}},
 };
 
 static void drop_last_name(char *path)

@@ -163,7 +163,8 @@ def files(build: pathlib.Path, prefix: str, manual: pathlib.Path) -> dict[str, F
     scenarios = copies(ROOT / "testnet/scenarios", "*.toml")
     folders = {
         "bin": {name: built(build / name, 0o755) for name in PROGRAMS},
-        "lib/tandem": copies(build / "executor/guest", *SAMPLE_IMAGES) | copies(build / "sim", SIMULATOR),
+        "lib/tandem": copies(build / "executor/guest", *SAMPLE_IMAGES)
+        | copies(build / "testnet/virtual", SIMULATOR),
         "lib/systemd/system": units(prefix),
         "lib/sysusers.d": {"tandem.conf": built(HERE / "systemd/sysusers.conf")},
         "lib/tmpfiles.d": {"tandem.conf": built(HERE / "systemd/tmpfiles.conf")},

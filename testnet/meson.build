@@ -6,6 +6,8 @@ node_wallet = declare_dependency(link_with: node_wallet_lib, dependencies: [exec
 # The shell again, with hooks that lie: sources of tandem-byz, of which `tandem` contains nothing.
 testnet_byz_src = [node_shell_src, files('byz/bad_proof.c', 'byz/byz.c', 'byz/forge.c', 'byz/main.c', 'byz/twin.c')]
 
+subdir('virtual') # sim_preloaded, sim_supervisor
+
 # A local network of real processes: `tandem testnet`.
 testnet_deps = [cli_found, common_fault, home, common_http, l1_deploy, node_wallet, sim_supervisor, jansson,
   version_dep, dependency('libevent_core'), dependency('threads')]
@@ -27,8 +29,8 @@ testnet_lib = static_library('testnet',
   'runner/scenario_user.c', 'runner/scenario_watch.c',
   'services/chains.c', 'services/committee.c', 'services/filler.c', 'services/launch.c', 'services/services.c',
   'services/signers.c',
-  'virtual/diff_command.c', 'virtual/generate.c', 'virtual/rollup_command.c', 'virtual/run_command.c',
-  'virtual/scenario.c', 'virtual/shrink.c', 'virtual/trial.c', 'virtual/virtual.c',
+  'virtual/diff_command.c', 'virtual/run_command.c', 'virtual/scenario.c', 'virtual/virtual.c',
+  'virtual/swarm/generate.c', 'virtual/swarm/rollup_command.c', 'virtual/swarm/shrink.c', 'virtual/swarm/trial.c',
   include_directories: root, dependencies: testnet_deps,
   c_args: [command_args, '-DTD_PCH="testnet/network/network.h"'], c_pch: pch)
 testnet = declare_dependency(link_with: testnet_lib, dependencies: testnet_deps)

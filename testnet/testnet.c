@@ -5,7 +5,7 @@
 #include "common/exit_codes.h"
 #include "home/options.h"
 #include "testnet/commands/commands.h"
-#include "testnet/virtual/hunt.h"
+#include "testnet/virtual/swarm/hunt.h"
 #include "testnet/virtual/virtual.h"
 
 static const struct command {

@@ -14,8 +14,8 @@
 
 #include <string.h>
 
-#include "sim/kernel/control.h"
 #include "testnet/services/services.h"
+#include "testnet/virtual/kernel/control.h"
 
 /* A partition of every pair of a network of eight. */
 #define TESTNET_FAULTS_MAX 64u
@@ -33,7 +33,7 @@ enum testnet_fault_kind {
     TESTNET_FAULT_CLOCK,     /* nodes a: wall clock + skew_ms */
     TESTNET_FAULT_DISK,      /* nodes a: `word` of TESTNET_DISK_WORDS */
     TESTNET_FAULT_BYZ,       /* nodes a run as `tandem-byz`, which lies as `word` says */
-    /* Of the machines of nodes a, in the simulator (sim/kernel/control.h). */
+    /* Of the machines of nodes a, in the simulator (testnet/virtual/kernel/control.h). */
     TESTNET_FAULT_POWER, /* is cut, at once or at the `trigger` */
     TESTNET_FAULT_IO,    /* calls on the disk fail as `word` says, from the `trigger` on */
     TESTNET_FAULT_BUSY,  /* calls stall for up to `span_ms` */

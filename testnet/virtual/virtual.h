@@ -3,7 +3,7 @@
 #pragma once
 
 #include "home/options.h"
-#include "sim/supervisor/supervisor.h"
+#include "testnet/virtual/supervisor/supervisor.h"
 
 /* Where a scenario has its network in the simulator. */
 #define TESTNET_VIRTUAL_NETWORK SIMK_DISK "/net"

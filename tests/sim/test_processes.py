@@ -35,7 +35,7 @@ print(os.fstat(os.pipe()[0]), os.statvfs("/usr"), os.statvfs("/sim"), open("/pro
 print(open("/proc/self/maps").read())
 print(open("/proc/thread-self/stat").read(), server.getsockname(), os.cpu_count(), open("/proc/uptime").read())
 """
-# Each line of output is what one power cut has left. The structure is struct simk_fault of sim/kernel/control.h.
+# Each line of output is what one power cut has left. The structure is struct simk_fault of testnet/virtual/kernel/control.h.
 POWER = """
 import ctypes, os, struct, subprocess, sys
 WRITER = '''

@@ -17,10 +17,11 @@ MAY = {
     "settlement": {"base/core", "base/host", "storage", "common", "settlement"},
     "prover": {"base/core", "base/host", "prover", "executor/shared"},
     "sim": {"base/core", "base/host", "consensus", "common", "sim"},
+    "testnet/virtual": {"base/core", "base/host", "common", "testnet/virtual"},  # its kernel and supervisor
 }
 # Above the libraries, low to high.  Each layer may include the libraries and the layers before it.
 LAYERS = ["common", "chain", "home", "l1", "node", "services", "cli"]
-LIBRARY_UNITS = {*MAY, "executor/shared"} - {"sim"}
+LIBRARY_UNITS = {*MAY, "executor/shared"} - {"sim", "testnet/virtual"}
 MAY.update({layer: LIBRARY_UNITS | set(LAYERS[:row + 1]) for row, layer in enumerate(LAYERS)})
 # It knows no chain, and settlement takes its HTTP client from there.  Faults are injected into storage.
 MAY["common"] = {"base/core", "base/host", "storage", "common"}
@@ -32,7 +33,7 @@ MAIN_MAY = {"testnet/testnet.h", "testnet/dev/dev.h", "sim/sim.h"}
 # Every client of an endpoint reads its errors in the same way.
 CAUSES = "settlement/client/cause.h"
 # Scenarios run in the simulator of processes, and inject its faults.
-SIMULATOR = ("sim/supervisor/supervisor.h", "sim/kernel/control.h")
+SIMULATOR = ("testnet/virtual/supervisor/supervisor.h", "testnet/virtual/kernel/control.h")
 # A validator that lies forges what every layer makes.
 ANYTHING = {"tests", "testnet/byz"}
 EXECUTOR_SHARED = re.compile(r"executor/(witness|guest|rv32|chips|statement)[/_.]")
@@ -76,6 +77,8 @@ def unit_of(path):
         return "tests"
     if parts[:2] == ["testnet", "byz"]:
         return "testnet/byz"
+    if re.match("testnet/virtual/(kernel|supervisor)/", path):
+        return "testnet/virtual"
     return parts[0] if parts[0] in MAY else None
 
 
@@ -153,7 +156,7 @@ def _include_fault(path, unit, kind, quoted, angled, computed):
         return None
     if unit in ANYTHING or (path == MAIN and header in MAIN_MAY):
         return None
-    if target == "common" and unit == "sim" and header != "common/exit_codes.h":
+    if target == "common" and unit in ("sim", "testnet/virtual") and header != "common/exit_codes.h":
         return f'"{header}": the simulator takes nothing from common but common/exit_codes.h'
     if target == "common" and unit == "settlement" and not header.startswith("common/http/"):
         return f'"{header}": settlement takes nothing from common but common/http'
