@@ -29,7 +29,7 @@ nav:
       - Keep it running: [operate/watch.md, operate/dashboard.md, operate/move.md, operate/pruning.md,
                           operate/large-state.md, operate/upgrade.md, operate/troubleshooting.md]
   - Local network: [start/local-network.md, start/tutorial.md, start/local-l1.md]
-  - Inject faults: [use/simulator.md, reference/scenarios.md]
+  - Inject faults: [use/simulator.md, use/swarm.md, reference/scenarios.md]
   - Build a dapp:
       - use/dev.md
       - Tools: [use/tools.md, use/typescript.md, use/libraries.md, use/light-client.md, use/programs.md]

@@ -25,15 +25,15 @@
 
 /* Twenty times the file with every option and a comment on each. */
 #define NODE_TOML_BYTES_MAX (256u << 10)
-/* A scenario of 200 faults and expectations with five keys each. */
-#define NODE_TOML_ENTRIES_MAX 1024u
+/* A scenario of 512 faults with seven keys each, and its other tables. */
+#define NODE_TOML_ENTRIES_MAX 4096u
 #define NODE_TOML_ITEMS_MAX 256u /* of one array: as many peers as max_peers may name */
 #define NODE_TOML_NAME_MAX 64u   /* of a key or a table's dotted path, in bytes */
 
 /* Enough for a file of the greatest size: an item of a list takes two bytes there ("1,") and 56
- * here, 7 MiB in all; tables, entries and keys 400 KiB; the text of strings is never longer than
+ * here, 7 MiB in all; tables, entries and keys 1.6 MiB; the text of strings is never longer than
  * its source. */
-#define NODE_TOML_ARENA_BYTES ((size_t)8u << 20)
+#define NODE_TOML_ARENA_BYTES ((size_t)10u << 20)
 
 enum node_toml_type {
     NODE_TOML_STRING,

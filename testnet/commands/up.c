@@ -242,6 +242,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--second-data", .value = &u->chains.data},
         {.name = "--second-ordering", .value = &u->chains.ordering},
         {.name = "--behind", .value = &u->chains.behind},
+        {.name = "--audited", .seen = &u->chains.is_audited},
         {.name = "--filler", .value = &u->filler},
         {.name = "--signers", .value = &u->signers},
         {.name = "--restart", .seen = &u->restart},

@@ -13,6 +13,7 @@
 #include "base/host/file.h"
 #include "base/host/secret.h"
 #include "common/exit_codes.h"
+#include "common/fault/fault.h"
 #include "home/home.h"
 #include "l1/deploy/governance.h"
 #include "testnet/faults/links.h"
@@ -122,6 +123,18 @@ static int make_validator(const struct testnet *t, const struct node_cli *home, 
     return code == NODE_EXIT_OK ? make_key(home, err, secp, &password, path, &pub) : code;
 }
 
+static int begin_signatures(const struct node_cli *home, FILE *err)
+{
+    char path[NODE_PATH_BYTES];
+    const struct td_bytes nothing = td_bytes_of_text("");
+    node_cli_home_path(path, home, "fault");
+    const int code = node_home_folder(home, err, path, NULL);
+    node_cli_home_path(path, home, "fault/" NODE_FAULT_SIGNED);
+    return code != NODE_EXIT_OK || td_file_replace(path, 0600, &nothing, 1) == 0
+               ? code
+               : node_cli_fail(home, err, NODE_EXIT_CANT_CREATE, "%s: %s", path, strerror(errno));
+}
+
 static int make_node(const struct testnet *t, const struct node_cli *home, FILE *err,
                      const struct td_secp *secp, struct node_genesis_validator *out, uint32_t node)
 {
@@ -134,6 +147,8 @@ static int make_node(const struct testnet *t, const struct node_cli *home, FILE 
         node_cli_home_path(path, home, folders[i]);
         code = node_home_folder(home, err, path, NULL);
     }
+    if (code == NODE_EXIT_OK && t->is_audited)
+        code = begin_signatures(home, err);
     if (code == NODE_EXIT_OK)
         code = node_home_transport_new(home, err, &made);
     if (code == NODE_EXIT_OK)
@@ -270,12 +285,13 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
             "\"txpool\", \"debug\", \"trace\", \"ots\", \"erigon\"]\n"
             "js_tracers = true\nrate_per_ip = 0\n"
             "%s%s\n[ops]\nlisten = \"127.0.0.1:%u\"\n%s\n"
-            "[storage]\nmin_free_bytes = %u\n%s\n[prover]\nmode = \"%s\"\n",
+            "[storage]\nmin_free_bytes = %u\n%s%s\n[prover]\nmode = \"%s\"\n",
             (unsigned)testnet_http_port(t, node), (unsigned)testnet_ws_port(t, node),
             testnet_is_large(t) ? "threads = 2\n" : "",
             node == 0 && testnet_has_payer(t) ? PAYER_OPTIONS : "",
             (unsigned)testnet_ops_port(t, node), node == 0 ? "traces = true\n" : "", MIN_FREE_BYTES,
             node == 0 && t->profile != NODE_PROFILE_SINGLE ? "address_index = true\n" : "",
+            node == 0 && t->is_audited && testnet_is_second(t) ? "archive = true\n" : "",
             t->proves && node == 0 ? t->prover_mode : "off");
     if (t->proves &&
         node == 0) /* the only prover waits for nobody, and catches up in long strides */

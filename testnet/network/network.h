@@ -118,14 +118,15 @@ struct testnet {
     uint32_t first_base_port;      /* likewise; not written down */
     enum testnet_profile_id l1_profile;
     /* What its L1 is: a development node, an address, or "" when it was made without one.  The
-     * next ten are of this start; only the first three are written down. */
+     * next eleven are of this start; only the first three are written down. */
     char l1[TESTNET_URL_BYTES];
     bool has_l1, proves;
     const char *prover_mode;
-    bool no_wait;                  /* `up --no-wait` */
-    bool awaited;                  /* `up` waits until the network can be used */
-    bool hurries;                  /* until the contracts are there: testnet/l1/l1_node.h */
-    const char *queue;             /* prover.queue; NULL: the default */
+    bool no_wait;      /* `up --no-wait` */
+    bool awaited;      /* `up` waits until the network can be used */
+    bool is_audited;   /* by a scenario's checks, for which new nodes list what they sign */
+    bool hurries;      /* until the contracts are there: testnet/l1/l1_node.h */
+    const char *queue; /* prover.queue; NULL: the default */
     const struct node_cli *up_cli; /* whose --prover.KEY go to n0's daemon and prover; or NULL */
     uint64_t l1_chain_id;
     const char *l1_key; /* file with the deployer's key; NULL: a development account */

@@ -16,6 +16,7 @@
 #include "base/core/assert.h"
 #include "base/host/clock.h"
 #include "base/host/folder.h"
+#include "testnet/virtual/kernel/control.h"
 
 /* Where the system has no descriptors for processes (Linux before 5.3), they are looked at this
  * often while they end. */
@@ -47,6 +48,12 @@ static char **clean_environment(void)
     return out;
 }
 
+int testnet_log_open(const char *path, bool is_watched)
+{
+    return open(
+        path, O_WRONLY | O_CREAT | O_APPEND | (is_watched && simk_is_inside() ? O_DSYNC : 0), 0644);
+}
+
 /* In the child: never returns. */
 static _Noreturn void become(const struct testnet_program *p, char **env, pid_t parent)
 {
@@ -58,7 +65,7 @@ static _Noreturn void become(const struct testnet_program *p, char **env, pid_t 
         _exit(126);
     (void)!nice(p->nice);
     int in = open("/dev/null", O_RDONLY);
-    int out = open(p->log, O_WRONLY | O_CREAT | O_APPEND, 0644);
+    int out = testnet_log_open(p->log, p->is_watched);
     if (in < 0 || out < 0 || dup2(in, 0) < 0 || dup2(out, 1) < 0 || dup2(out, 2) < 0)
         _exit(126);
     sigprocmask(SIG_SETMASK, &none, NULL);

@@ -15,7 +15,11 @@ struct testnet_program {
     const char *log; /* appended to */
     bool bound;      /* it ends with this process, whatever ends this one */
     int nice;        /* 0 to 19, on top of this process's */
+    bool is_watched; /* see testnet_log_open */
 };
+/* Opens a log for appending.  What a person has seen of a watched one, as on a terminal, no
+ * simulated power cut takes back.  Returns a descriptor, or -1 with errno. */
+int testnet_log_open(const char *path, bool is_watched);
 /* Run it in a process group of its own, its environment without TANDEM_ variables.  0, or -1 with
  * errno. */
 int testnet_run_program(struct testnet_process *out, const struct testnet_program *p);

@@ -21,6 +21,10 @@
 #define LIMIT_MS 900000
 #define PAY_EVERY_MS 1000
 #define MOVE_EVERY_MS 8000
+/* Longer than most clients wait: viem gives up after 10 s. */
+#define LOST_MS 30000
+#define LATE_MS 15000
+#define ALL_PPM 1000000u
 
 #define OPTION(key, flag, member, is_path) {key, flag, is_path},
 const struct scenario_option_key scenario_option_keys[] = {SCENARIO_OPTION_LIST(OPTION)};
@@ -43,6 +47,19 @@ const char *scenario_event_name(uint32_t event)
     return event < NODE_L1_CALLS       ? node_l1_call_name((enum node_l1_call)event)
            : event == SCENARIO_PROVING ? "proving"
                                        : "new-set";
+}
+
+const char *scenario_activity_name(enum scenario_activity does)
+{
+    static const char *const NAMES[SCENARIO_ACTIVITIES] = {
+        "pay", "pay-encrypted", "deposit", "withdraw", "withdraw-fast", "transfer", "volition"};
+    return NAMES[does];
+}
+
+const char *scenario_mishap_name(enum scenario_mishap what)
+{
+    static const char *const NAMES[SCENARIO_MISHAPS] = {"lost", "late", "repeated", "stale"};
+    return NAMES[what];
 }
 
 bool scenario_compare(int64_t value, enum scenario_op op, int64_t with)
@@ -267,6 +284,7 @@ static void network(struct parse *p, const struct node_toml_table *t)
     s->interval_ms = time_of(p, t, "interval", 500, 60000);
     s->settle_ms = time_of(p, t, "settle", 30000, SCENARIO_MS_MAX);
     (void)text(p, t, "about");
+    copy_text(p, t, "folder", s->folder, sizeof s->folder);
     if (!p->failed && node_count(s) > SCENARIO_NODES_MAX)
         bad(p, t, "followers", "sixteen nodes at most, together");
 }
@@ -317,16 +335,25 @@ static void node_settings(struct parse *p, const struct node_toml_table *t)
     }
 }
 
+/* SCENARIO_ACTIVITIES if none has the name. */
+static enum scenario_activity activity_named(const char *name)
+{
+    enum scenario_activity does = SCENARIO_PAYS;
+    while (does < SCENARIO_ACTIVITIES &&
+           (name == NULL || strcmp(name, scenario_activity_name(does)) != 0))
+        does++;
+    return does;
+}
+
 static void user(struct parse *p, const struct node_toml_table *t)
 {
-    static const char *const DOES[SCENARIO_ACTIVITIES] = {
-        "pay", "pay-encrypted", "deposit", "withdraw", "withdraw-fast", "transfer", "volition"};
     struct scenario *s = p->s;
     struct scenario_user u = {.nodes = (UINT64_C(1) << node_count(s)) - 1u, .line = t->line};
-    const char *does = text(p, t, "does");
     known(p, t, SCENARIO_USER_KEYS);
-    while (u.does < SCENARIO_ACTIVITIES && (does == NULL || strcmp(does, DOES[u.does]) != 0))
-        u.does++;
+    u.does = activity_named(text(p, t, "does"));
+    u.is_on_second = number(p, t, "chain", 1, 1, 2) == 2;
+    if (u.is_on_second && (u.does != SCENARIO_PAYS || has(p, t, "nodes")))
+        bad(p, t, "chain", "does = \"pay\" beside it, and no nodes");
     if (u.does == SCENARIO_ACTIVITIES)
         bad(p, t, "does",
             "pay, pay-encrypted, deposit, withdraw, withdraw-fast, transfer or volition");
@@ -447,13 +474,74 @@ static void second_nodes_of(struct parse *p, const struct node_toml_table *t,
         bad(p, t, "nodes", "nodes like \"n0,n2\"");
 }
 
+/* s->command_count if none has the name. */
+static uint32_t command_named(const struct scenario *s, const char *name)
+{
+    uint32_t i = 0;
+    while (i < s->command_count && (name == NULL || strcmp(s->commands[i].name, name) != 0))
+        i++;
+    return i;
+}
+
+static void client_of(struct parse *p, const struct node_toml_table *t, struct scenario_fault *f)
+{
+    const bool is_command = has(p, t, "command");
+    const char *key = is_command ? "command" : "user";
+    if (!listed("kill power ", text(p, t, "kind")) || (is_command && has(p, t, "user")) ||
+        has(p, t, "nodes") || has(p, t, "service") || has(p, t, "point") || has(p, t, "chain"))
+        bad(p, t, key, "kill or power beside it, and no other target");
+    f->victim = is_command ? SCENARIO_COMMAND : SCENARIO_USERS;
+    f->client = is_command ? command_named(p->s, text(p, t, key)) : activity_named(text(p, t, key));
+    if (is_command &&
+        (f->client == p->s->command_count || p->s->commands[f->client].phase != SCENARIO_TIMELINE))
+        bad(p, t, key, "the name of a [[command]] of the timeline");
+    bool has_user = false;
+    for (uint32_t i = 0; i < p->s->user_count; i++)
+        has_user |= p->s->users[i].does == f->client;
+    if (!is_command && (!has_user || f->client <= SCENARIO_PAYS_ENCRYPTED))
+        bad(p, t, key, "what a [[user]] does, other than paying");
+}
+
+static void answers_of(struct parse *p, const struct node_toml_table *t, struct scenario_fault *f)
+{
+    struct scenario_answers *a = &f->answers;
+    const char *what = text(p, t, "what"), *share = text(p, t, "share"),
+               *service = text(p, t, "service");
+    while (a->what < SCENARIO_MISHAPS &&
+           (what == NULL || strcmp(what, scenario_mishap_name(a->what)) != 0))
+        a->what++;
+    if (a->what == SCENARIO_MISHAPS)
+        bad(p, t, "what", "lost, late, repeated or stale");
+    copy_text(p, t, "method", a->method, sizeof a->method);
+    a->share_ppm = ALL_PPM;
+    if (share != NULL && !testnet_percent_parse(&a->share_ppm, share))
+        bad(p, t, "share", "a share like \"50%\"");
+    a->delay_ms = (uint32_t)time_of(p, t, "delay", a->what == SCENARIO_LOST ? LOST_MS : LATE_MS,
+                                    TESTNET_DELAY_MS_MAX);
+    if (a->what > SCENARIO_LATE && has(p, t, "delay"))
+        bad(p, t, "delay", "lost or late beside it");
+    if (service != NULL && (strcmp(service, "l1") != 0 || !p->s->l1 || has(p, t, "nodes")))
+        bad(p, t, "service", "\"l1\" in place of nodes, and l1 = true in [network]");
+    if (has(p, t, "chain") || has(p, t, "command") || has(p, t, "user"))
+        bad(p, t, "kind", "no chain, command or user beside answer");
+    a->hits_l1 = !has(p, t, "nodes");
+    if (has(p, t, "nodes") || a->what == SCENARIO_STALE)
+        set_of(p, t, "nodes", &f->fault.a);
+    else if (service == NULL)
+        f->fault.a = (UINT64_C(1) << node_count(p->s)) - 1u;
+}
+
 static void put_fault(struct parse *p, const struct node_toml_table *t,
                       const struct scenario_fault *f)
 {
     struct scenario *s = p->s;
     int64_t times = number(p, t, "times", 1, 1, SCENARIO_FAULTS_MAX);
     int64_t every = time_of(p, t, "every", 0, SCENARIO_MS_MAX);
-    if (!p->failed && times > 1 && (f->for_ms == 0 || every <= f->for_ms))
+    const bool recurs = every > 0 && !has(p, t, "times");
+    if (recurs && (f->waits || scenario_is_gated(&f->gate) || f->upgrades ||
+                   f->fault.kind == TESTNET_FAULT_VALIDATOR))
+        bad(p, t, "every", "a fault that has a time, and is undone");
+    if (!p->failed && (times > 1 || recurs) && (f->for_ms == 0 || every <= f->for_ms))
         bad(p, t, "every", "a time longer than \"for\", which is needed too");
     for (int64_t i = 0; i < times && !p->failed; i++) {
         if (s->fault_count == SCENARIO_FAULTS_MAX) {
@@ -463,6 +551,7 @@ static void put_fault(struct parse *p, const struct node_toml_table *t,
         struct scenario_fault *one = &s->faults[s->fault_count++];
         *one = *f;
         one->at_ms += i * every;
+        one->again_ms = recurs ? every : 0;
         int64_t end = one->at_ms + one->for_ms;
         s->end_ms = end > s->end_ms ? end : s->end_ms;
     }
@@ -527,11 +616,12 @@ static void fault(struct parse *p, const struct node_toml_table *t)
     } else if (kind != NULL && strcmp(kind, "upgrade") == 0) {
         f.upgrades = true;
         copy_text(p, t, "program", f.program, sizeof f.program);
+    } else if (kind != NULL && strcmp(kind, "answer") == 0) {
+        f.victim = SCENARIO_ANSWERS;
     } else if (kind == NULL || !kind_of(&f.fault.kind, kind)) {
         bad(p, t, "kind",
-            "kill stop pause partition link clock disk byz power io busy rpc upgrade l1 submitter "
-            "prover forge or "
-            "validator");
+            "kill stop pause partition link clock disk byz power io busy rpc answer upgrade l1 "
+            "submitter prover forge or validator");
     }
     if (has(p, t, "program") && !f.upgrades)
         bad(p, t, "program", "kind = \"upgrade\" beside it");
@@ -539,8 +629,13 @@ static void fault(struct parse *p, const struct node_toml_table *t)
     if (scenario_is_gated(&f.gate) && has(p, t, "times"))
         bad(p, t, "times", "no after_block or after_batch beside it");
     f.hits_second = number(p, t, "chain", 1, 1, 2) == 2;
+    if (f.victim != SCENARIO_ANSWERS && (has(p, t, "method") || has(p, t, "share")))
+        bad(p, t, has(p, t, "share") ? "share" : "method", "kind = \"answer\" beside it");
     if (!p->failed)
-        (f.hits_second ? second_nodes_of : nodes_of)(p, t, &f);
+        (f.victim == SCENARIO_ANSWERS                ? answers_of
+         : has(p, t, "command") || has(p, t, "user") ? client_of
+         : f.hits_second                             ? second_nodes_of
+                                                     : nodes_of)(p, t, &f);
     if (!p->failed)
         link_of(p, t, &f.fault.link);
     if (!p->failed)
@@ -549,15 +644,6 @@ static void fault(struct parse *p, const struct node_toml_table *t)
         machine_of(p, t, &f);
     if (!p->failed)
         put_faults(p, t, &f);
-}
-
-/* s->command_count if none has the name. */
-static uint32_t command_named(const struct scenario *s, const char *name)
-{
-    uint32_t i = 0;
-    while (i < s->command_count && (name == NULL || strcmp(s->commands[i].name, name) != 0))
-        i++;
-    return i;
 }
 
 static void schedule_of(struct parse *p, const struct node_toml_table *t,
@@ -622,6 +708,7 @@ static void command(struct parse *p, const struct node_toml_table *t)
                                   TESTNET_DEV_ACCOUNTS - 1u);
     if (s->load > 0 && c->account < SCENARIO_LOAD_ACCOUNTS)
         bad(p, t, "account", "4 to 9, since \"load\" sends from the others");
+    c->restarts = !has(p, t, "restart") || flag(p, t, "restart");
     c->line = t->line;
     schedule_of(p, t, c);
     s->command_count++;
@@ -685,7 +772,7 @@ static void command_of(struct parse *p, const struct node_toml_table *t, struct 
         bad(p, t, "of", "a metric of nodes beside it");
     if (e->command == p->s->command_count)
         bad(p, t, "command", "the name of a [[command]]");
-    else if (strcmp(e->metric, "command_runs") != 0)
+    else if (listed("command_exit_code command_failures ", e->metric) && !e->sometimes)
         p->s->commands[e->command].may_fail = true;
 }
 
@@ -693,14 +780,15 @@ static void command_of(struct parse *p, const struct node_toml_table *t, struct 
 static void label_of(struct parse *p, const struct node_toml_table *t, struct scenario_expect *e)
 {
     const char *label = text(p, t, "label");
-    bool named = strncmp(e->metric, "tandem_", 7) == 0 || scenario_metric_of_l1(e->metric);
+    bool named = strncmp(e->metric, "tandem_", 7) == 0 || scenario_metric_of_l1(e->metric) ||
+                 strcmp(e->metric, "command_lines") == 0;
     e->gain = flag(p, t, "gain");
     const bool counts =
         scenario_metric_of_command(e->metric) && strcmp(e->metric, "command_exit_code") != 0;
     if (e->gain && !named && !counts)
         bad(p, t, "gain", "a metric tandem_…, of L1, or a count of a command beside it");
     else if (label != NULL && (!named || strlen(label) >= sizeof e->label))
-        bad(p, t, "label", "a value of a label of a metric tandem_…");
+        bad(p, t, "label", "up to 79 bytes, for a metric tandem_…, of L1, or command_lines");
     else if (label != NULL)
         snprintf(e->label, sizeof e->label, "%s", label);
 }
@@ -712,6 +800,7 @@ static void expect(struct parse *p, const struct node_toml_table *t)
     const char *metric = text(p, t, "metric"), *op = text(p, t, "op");
     known(p, t, SCENARIO_EXPECT_KEYS);
     e.gate = gate_of(p, t);
+    e.sometimes = flag(p, t, "sometimes");
     if (metric != NULL && strncmp(metric, "tandem_", 7) == 0 && !is_node_metric(metric))
         refuse_node_metric(p, t, metric);
     else if (metric == NULL || strlen(metric) >= sizeof e.metric ||
@@ -764,9 +853,13 @@ static void tables(struct parse *p)
         refuse(p, 1, 1, "no [network]");
     if (!p->failed)
         network(p, net);
-    for (uint32_t i = 0; i < p->toml->table_count && !p->failed; i++)
-        if (strcmp(p->toml->tables[i].name, "command") == 0) /* first: expectations name them */
-            command(p, &p->toml->tables[i]);
+    for (uint32_t i = 0; i < p->toml->table_count && !p->failed; i++) {
+        const struct node_toml_table *t = &p->toml->tables[i];
+        if (strcmp(t->name, "command") == 0) /* first: faults and expectations name them */
+            command(p, t);
+        else if (strcmp(t->name, "user") == 0)
+            user(p, t);
+    }
     for (uint32_t i = 0; i < p->toml->table_count && !p->failed; i++) {
         const struct node_toml_table *t = &p->toml->tables[i];
         if (strcmp(t->name, "fault") == 0)
@@ -775,8 +868,6 @@ static void tables(struct parse *p)
             expect(p, t);
         else if (strcmp(t->name, "node") == 0)
             node_settings(p, t);
-        else if (strcmp(t->name, "user") == 0)
-            user(p, t);
     }
     if (!p->failed && p->s->is_open_ended && !has(p, net, "limit") && p->s->end_ms < LIMIT_MS)
         p->s->end_ms = LIMIT_MS;

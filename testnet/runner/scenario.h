@@ -10,7 +10,7 @@
 #include "l1/calls/calls.h"
 #include "testnet/faults/fault.h"
 
-#define SCENARIO_FAULTS_MAX 256u
+#define SCENARIO_FAULTS_MAX 512u
 #define SCENARIO_EXPECTS_MAX 128u
 #define SCENARIO_MS_MAX INT64_C(3600000)
 #define SCENARIO_NODES_MAX 16u
@@ -19,6 +19,7 @@
 #define SCENARIO_MOVES_MAX 1000u /* of an ether each, by one user, who has 10,000 */
 #define SCENARIO_PATH_BYTES 512u
 #define SCENARIO_FLAGS_BYTES 2048u
+#define SCENARIO_LABEL_BYTES 80u
 #define SCENARIO_NAME_MAX 32u     /* bytes of a command's name */
 #define SCENARIO_SCRIPT_MAX 8192u /* and of its `run` */
 /* Beside commands, the built-in load keeps to the first accounts, or their nonces would collide. */
@@ -56,19 +57,20 @@
 /* Every key and metric that a file may have.  A space follows each. */
 #define SCENARIO_NETWORK_KEYS                                                                      \
     "nodes followers interval load settle about l1 prover deposits spares epoch batch "            \
-    "max_lag limit l1_profile restart " SCENARIO_OPTION_LIST(SCENARIO_OPTION_KEY)
+    "max_lag limit l1_profile restart folder " SCENARIO_OPTION_LIST(SCENARIO_OPTION_KEY)
 #define SCENARIO_NODE_KEYS "nodes program options "
 #define SCENARIO_GATE_KEYS "after_block after_batch "
 #define SCENARIO_FAULT_KEYS                                                                        \
     "at for kind nodes to oneway delay jitter loss rate flap skew disk byz point rpc times "       \
-    "every what on blocks until service io call file nth program chain " SCENARIO_GATE_KEYS
+    "every what on blocks until service io call file nth program chain "                           \
+    "command user method share " SCENARIO_GATE_KEYS
 #define SCENARIO_COMMAND_KEYS                                                                      \
-    "name run at for times every timeout background node account " SCENARIO_GATE_KEYS
-#define SCENARIO_USER_KEYS "does at for every nodes "
+    "name run at for times every timeout background node account restart " SCENARIO_GATE_KEYS
+#define SCENARIO_USER_KEYS "does at for every nodes chain "
 #define SCENARIO_EXPECT_KEYS                                                                       \
-    "metric label gain of command op value at within during " SCENARIO_GATE_KEYS
+    "metric label gain of command op value at within during sometimes " SCENARIO_GATE_KEYS
 #define SCENARIO_METRICS "blocks rounds lag running answers exit_code stall_ms recovery_ms "
-#define SCENARIO_COMMAND_METRICS "command_exit_code command_runs command_failures "
+#define SCENARIO_COMMAND_METRICS "command_exit_code command_runs command_failures command_lines "
 #define SCENARIO_L1_METRICS                                                                        \
     "l1_committed l1_proven l1_finalized l1_epochs l1_set l1_consumed l1_reverted logged "         \
     "l1_gas_percent l1_proof_gwei l1_requests l1_refused l1_unfinalized l1_unhealthy "
@@ -117,14 +119,45 @@ enum scenario_activity {
     SCENARIO_ACTIVITIES,
 };
 
+const char *scenario_activity_name(enum scenario_activity does);
+
 struct scenario_user {
     enum scenario_activity does;
     int64_t at_ms, for_ms, every_ms;
-    uint64_t nodes; /* that it talks to */
+    uint64_t nodes;    /* that it talks to */
+    bool is_on_second; /* and those are the second chain's */
     uint32_t line;
 };
 
+enum scenario_mishap {
+    SCENARIO_LOST,
+    SCENARIO_LATE,
+    SCENARIO_REPEATED,
+    SCENARIO_STALE,
+    SCENARIO_MISHAPS
+};
+const char *scenario_mishap_name(enum scenario_mishap what);
+
+/* What a fault `answer` does to clients' requests. */
+struct scenario_answers {
+    enum scenario_mishap what;
+    char method[NODE_TOML_NAME_MAX + 1u]; /* "": any */
+    uint32_t share_ppm, delay_ms;
+    bool hits_l1; /* besides the nodes fault.a */
+};
+
+enum scenario_victim {
+    SCENARIO_NETWORK, /* as `fault`, `upgrades` or `rpc` say */
+    SCENARIO_ANSWERS,
+    SCENARIO_COMMAND, /* is killed, or loses its power, as `fault` says */
+    SCENARIO_USERS,   /* likewise the `tandem` commands of all who do one thing */
+};
+
 struct scenario_fault {
+    enum scenario_victim victim;
+    struct scenario_answers answers;
+    uint32_t client;  /* the command's index, or what the users do */
+    int64_t again_ms; /* it recurs so often while commands run; 0: never */
     struct scenario_gate gate;
     bool upgrades;                     /* the nodes fault.a, to */
     char program[SCENARIO_PATH_BYTES]; /* "": this one */
@@ -154,6 +187,7 @@ struct scenario_command {
     int64_t for_ms, timeout_ms; /* 0: no limit */
     uint32_t times;             /* 0: until `for`, or a background command's end */
     bool background;            /* the timeline does not wait for it */
+    bool restarts;              /* after a fault has killed it; else no generated fault does that */
     bool may_fail;              /* an expectation judges its failures */
     uint32_t node, account;
     uint32_t line;
@@ -161,8 +195,9 @@ struct scenario_command {
 
 struct scenario_expect {
     char metric[NODE_TOML_NAME_MAX + 1u];
-    char label[24]; /* "": all */
+    char label[SCENARIO_LABEL_BYTES]; /* "": all */
     bool gain, healed;
+    bool sometimes; /* it must hold in some seed of a swarm, and fails no run */
     struct scenario_gate gate;
     enum scenario_op op;
     int64_t value, at_ms, within_ms, during_ms; /* -1: not given */
@@ -176,7 +211,8 @@ struct scenario {
     bool l1, deposits, restarts, has_interval;
     bool is_open_ended; /* the timeline ends when nothing is left to wait for, or at end_ms */
     char l1_node[TESTNET_URL_BYTES],
-        prover_mode[8]; /* as for `tandem testnet up`; "": its default */
+        prover_mode[8];               /* as for `tandem testnet up`; "": its default */
+    char folder[SCENARIO_PATH_BYTES]; /* from which paths count; "": the file's */
     struct scenario_option options[SCENARIO_OPTIONS];
     struct scenario_settings settings[SCENARIO_NODES_MAX];
     enum testnet_profile_id l1_profile;
@@ -190,6 +226,18 @@ struct scenario {
     struct scenario_expect expects[SCENARIO_EXPECTS_MAX];
     int64_t end_ms; /* all faults and expectations are over; commands may take longer */
 };
+
+/* Returns whether the fault is one of testnet/faults/fault.h. */
+static inline bool scenario_hits_daemons(const struct scenario_fault *f)
+{
+    return f->victim == SCENARIO_NETWORK && f->rpc[0] == '\0' && !f->upgrades;
+}
+
+/* Returns whether the timeline waits for the command. */
+static inline bool scenario_is_client(const struct scenario_command *c)
+{
+    return c->phase == SCENARIO_TIMELINE && !c->background;
+}
 
 /* TD_E_MALFORMED with *error filled. */
 TD_MUST_CHECK enum td_error scenario_parse(struct scenario *out, struct node_toml_error *error,

@@ -1,4 +1,3 @@
-#include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -6,12 +5,13 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
-#include "base/host/file.h"
-#include "td_version.h"
 #include "testnet/runner/scenario_run.h"
 
 /* Heights asked for at once, so that an answer stays small. */
 #define BATCH 50u
+/* The table begins with the checks that every run has. */
+#define FIRST_CHECKS 6u
+#define PROCESSES 4u
 
 struct compared {
     struct td_hash hash, state;
@@ -31,10 +31,26 @@ bool scenario_result(struct scenario_check *c, const char *name, bool good, cons
     va_list args;
     c->name = name;
     c->good = good;
+    c->is_skipped = false;
     va_start(args, format);
     vsnprintf(c->text, sizeof c->text, format, args);
     va_end(args);
     return good;
+}
+
+void scenario_examined(struct scenario_check *c, uint64_t count)
+{
+    c->is_skipped = c->good && count == 0;
+}
+
+void scenario_check_merge(struct scenario_check *c, const struct scenario_check *second)
+{
+    const struct scenario_check first = *c;
+    if (!first.good || second->is_skipped)
+        return;
+    const bool has_both = second->good && !first.is_skipped;
+    scenario_result(c, first.name, second->good, "%.150s%schain 2: %.150s",
+                    has_both ? first.text : "", has_both ? "; " : "", second->text);
 }
 
 /* ---- all nodes' chains */
@@ -176,6 +192,7 @@ static void check_evidence(struct scenario_run *r, struct scenario_check *c)
 {
     uint64_t honest, liars, slots;
     char who[64];
+    scenario_identify(r); /* some have become validators, or standbys */
     scenario_evidence(r, &honest, &liars);
     names(who, r->liars);
     if (!scenario_signed_once(r, c, &slots))
@@ -187,6 +204,7 @@ static void check_evidence(struct scenario_run *r, struct scenario_check *c)
     else
         scenario_result(c, "no double vote", true, "of honest nodes; %" PRIu64 " proofs against %s",
                         liars, who);
+    scenario_examined(c, slots);
 }
 
 static void check_l1(struct scenario_run *r)
@@ -201,15 +219,20 @@ static void check_l1(struct scenario_run *r)
                         " settled; equal to "
                         "a node's %" PRIu64 " times",
                         l->status.committed, l->status.proven, l->status.finalized, l->compared);
+    scenario_examined(c - 1, l->compared);
     scenario_result(c++, "tags", l->bad_tag[0] == '\0', "%s",
                     l->bad_tag[0] == '\0' ? "never back, never ahead of L1" : l->bad_tag);
+    uint64_t highest_tag = 0;
+    for (uint32_t i = 0; i < testnet_count(&r->net); i++)
+        highest_tag |= l->tags[i][0];
+    scenario_examined(c - 1, highest_tag);
     r->check_count = (uint32_t)(c - r->checks);
 }
 
 /* A fault that names a file is meant to strike there. */
 static bool has_missed(const struct scenario_run *r, uint32_t i)
 {
-    return r->s.faults[i].fault.trigger.file[0] != '\0' && r->faults[i].struck == 0;
+    return r->s.faults[i].fault.trigger.file[0] != '\0' && !r->faults[i].has_hit;
 }
 
 static void check_faults(const struct scenario_run *r, struct scenario_check *c)
@@ -218,11 +241,11 @@ static void check_faults(const struct scenario_run *r, struct scenario_check *c)
     for (; i < r->s.fault_count && r->faults[i].state != SCENARIO_WAITS &&
            !r->faults[i].cut_short && !has_missed(r, i);
          i++)
-        idle += r->s.faults[i].fault.trigger.site != SIMK_AT_ONCE && r->faults[i].struck == 0;
+        idle += !r->faults[i].has_hit;
     const struct scenario_fault *f = &r->s.faults[i];
     if (i == r->s.fault_count && idle > 0)
         scenario_result(c, "faults", true,
-                        "%" PRIu32 " happened, and %" PRIu32 " met no call to strike", i - idle,
+                        "%" PRIu32 " happened, and %" PRIu32 " met nothing to strike", i - idle,
                         idle);
     else if (i == r->s.fault_count)
         scenario_result(c, "faults", true, "all %" PRIu32 " happened", i);
@@ -236,12 +259,13 @@ static void check_faults(const struct scenario_run *r, struct scenario_check *c)
     else
         scenario_result(c, "faults", false, "line %" PRIu32 " met no such call on %s", f->line,
                         f->fault.trigger.file);
+    scenario_examined(c, i - idle);
 }
 
-static void check_ends(struct scenario_run *r, struct scenario_check *processes)
+static void check_ends(struct scenario_run *r)
 {
     const struct scenario_daemons *d = &r->daemons;
-    scenario_try_forbidden(r);
+    struct scenario_check *processes = &r->checks[PROCESSES];
     if (simk_is_inside()) /* in real time a busy prover would hold the end up */
         scenario_stop_daemons(r);
     if (d->bad_node[0] == '\0' && d->late > 0)
@@ -258,10 +282,12 @@ static void check_ends(struct scenario_run *r, struct scenario_check *processes)
         scenario_result(scenario_add_check(r), "exit codes", false, "%s", d->bad_code);
 }
 
-static void check_commands(const struct scenario_run *r, struct scenario_check *c)
+void scenario_check_commands(const struct scenario_run *r, struct scenario_check *c)
 {
+    uint64_t runs = 0;
     for (uint32_t i = 0; i < r->s.command_count; i++) {
         const struct scenario_command_state *st = &r->commands[i];
+        runs += st->runs;
         if (st->failures == 0 || r->s.commands[i].may_fail)
             continue;
         scenario_result(c, "commands", false,
@@ -270,15 +296,13 @@ static void check_commands(const struct scenario_run *r, struct scenario_check *
         return;
     }
     scenario_result(c, "commands", true, "no failure without an expectation");
+    scenario_examined(c, runs);
 }
 
-void scenario_check(struct scenario_run *r)
+static void check_chain(struct scenario_run *r)
 {
     struct comparison c = {0};
     uint64_t least = UINT64_MAX;
-    r->check_count = 6;
-    if (r->s.user_count > 0) /* first, since the chain goes on meanwhile */
-        scenario_check_users(r);
     for (uint32_t i = 0; i < testnet_count(&r->net); i++)
         if (scenario_honest(r, i) && r->nodes[i].height < least)
             least = r->nodes[i].height;
@@ -299,6 +323,7 @@ void scenario_check(struct scenario_run *r)
                         c.blocks);
     scenario_result(&r->checks[1], "state roots", c.other_state == 0,
                     c.other_state == 0 ? "equal" : "differ at %" PRIu64, c.other_state);
+    scenario_examined(&r->checks[1], c.blocks * (testnet_count(&r->net) - 1u));
     scenario_result(&r->checks[2], "certificates", c.other_cert == 0 && c.certs > 0,
                     c.other_cert == 0 ? "%" PRIu64 " fit their blocks" : "wrong at %" PRIu64,
                     c.other_cert == 0 ? c.certs : c.other_cert);
@@ -309,111 +334,38 @@ void scenario_check(struct scenario_run *r)
     if (r->s.l1)
         check_l1(r);
     for (uint32_t i = 0; i < r->check_count; i++)
-        if (!r->checks[i].good && &r->checks[i] != &r->checks[4])
+        if (!r->checks[i].good && i != PROCESSES)
             simk_mark_failure(0);
-    check_ends(r, &r->checks[4]);
+}
+
+static void merge_second(struct scenario_run *r)
+{
+    for (uint32_t i = 0; i < r->second->check_count; i++) {
+        const struct scenario_check *second = &r->second->checks[i];
+        struct scenario_check *c = r->checks;
+        while (c < r->checks + r->check_count && strcmp(c->name, second->name) != 0)
+            c++;
+        if (c == r->checks + r->check_count)
+            scenario_result(scenario_add_check(r), second->name, true, "%s", "");
+        scenario_check_merge(c, second);
+    }
+}
+
+void scenario_check(struct scenario_run *r)
+{
+    for (struct scenario_run *chain = r; chain != NULL; chain = chain->second)
+        chain->check_count = FIRST_CHECKS;
+    if (r->s.user_count > 0) /* first, since the chain goes on meanwhile */
+        scenario_check_users(r);
+    for (struct scenario_run *chain = r; chain != NULL; chain = chain->second)
+        check_chain(chain);
+    scenario_try_forbidden(r);
+    for (struct scenario_run *chain = r; chain != NULL; chain = chain->second)
+        check_ends(chain);
+    if (r->second != NULL)
+        merge_second(r);
     if (r->s.is_open_ended || (simk_is_inside() && r->s.fault_count > 0))
         check_faults(r, scenario_add_check(r));
     if (r->s.command_count > 0)
-        check_commands(r, scenario_add_check(r));
-}
-
-/* ---- the table */
-
-bool scenario_report(const struct scenario_run *r)
-{
-    uint32_t failed = 0;
-    fprintf(r->out, "\n%s · %" PRIu32 " nodes · %" PRId64 " ms a block\n", r->file,
-            testnet_count(&r->net), (int64_t)r->net.interval_ms);
-    for (uint32_t i = 0; i < r->check_count; i++) {
-        fprintf(r->out, "  %s %-15s %s\n", r->checks[i].good ? "✓" : "✗", r->checks[i].name,
-                r->checks[i].text);
-        failed += r->checks[i].good ? 0 : 1;
-    }
-    for (uint32_t i = 0; i < r->s.expect_count; i++)
-        failed += r->expects[i].good ? 0 : 1;
-    fprintf(r->out,
-            "    longest stall   %.1f s\n    recovery        %.1f s\n    seed            %" PRIu64
-            "\n    commit          %s\n",
-            (double)r->stall_ns / 1e9, (double)r->recovery_ns / 1e9, r->seed, TD_COMMIT);
-    fprintf(r->out, "%s %" PRIu32 " expectations, %" PRIu32 " checks, %" PRIu32 " failed\n",
-            failed == 0 ? "passed:" : "FAILED:", r->s.expect_count, r->check_count, failed);
-    return failed == 0;
-}
-
-static void escaped(FILE *f, const char *text)
-{
-    for (; *text != '\0'; text++) {
-        if (*text == '<')
-            fputs("&lt;", f);
-        else if (*text == '>')
-            fputs("&gt;", f);
-        else if (*text == '&')
-            fputs("&amp;", f);
-        else if (*text == '"')
-            fputs("&quot;", f);
-        else
-            fputc(*text, f);
-    }
-}
-
-static void test_case(FILE *f, const char *name, bool good, const char *text)
-{
-    fputs("  <testcase classname=\"testnet\" name=\"", f);
-    escaped(f, name);
-    fputs(good ? "\"/>\n" : "\"><failure message=\"", f);
-    if (good)
-        return;
-    escaped(f, text);
-    fputs("\"/></testcase>\n", f);
-}
-
-/* Writes all that precedes the closing quote of the suite's name. */
-static void begin_suite(FILE *f, const char *name)
-{
-    fputs("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuite name=\"", f);
-    escaped(f, name);
-}
-
-int scenario_junit_copy(const struct scenario_run *r, const char *from)
-{
-    size_t len;
-    char *text = (char *)td_file_read(from, SIZE_MAX / 2u, &len);
-    const char *rest = text != NULL ? strstr(text, "\" tests=\"") : NULL;
-    if (text != NULL && rest == NULL)
-        errno = EINVAL;
-    FILE *f = rest != NULL ? fopen(r->junit, "we") : NULL;
-    if (f != NULL) {
-        begin_suite(f, r->file);
-        fputs(rest, f);
-    }
-    free(text);
-    const bool good = f != NULL && !ferror(f);
-    return f != NULL && fclose(f) == 0 && good ? 0 : -1;
-}
-
-int scenario_junit(const struct scenario_run *r, const char *path)
-{
-    uint32_t failed = 0;
-    FILE *f = fopen(path, "we");
-    if (f == NULL)
-        return -1;
-    for (uint32_t i = 0; i < r->check_count; i++)
-        failed += r->checks[i].good ? 0 : 1;
-    for (uint32_t i = 0; i < r->s.expect_count; i++)
-        failed += r->expects[i].good ? 0 : 1;
-    begin_suite(f, r->file);
-    fprintf(f, "\" tests=\"%" PRIu32 "\" failures=\"%" PRIu32 "\" errors=\"0\">\n",
-            r->check_count + r->s.expect_count, failed);
-    for (uint32_t i = 0; i < r->check_count; i++)
-        test_case(f, r->checks[i].name, r->checks[i].good, r->checks[i].text);
-    for (uint32_t i = 0; i < r->s.expect_count; i++) {
-        char name[SCENARIO_EXPECT_TEXT_BYTES], text[64];
-        scenario_expect_text(name, &r->s, &r->s.expects[i]);
-        snprintf(text, sizeof text, "is %" PRId64, r->expects[i].value);
-        test_case(f, name, r->expects[i].good, text);
-    }
-    fputs("</testsuite>\n", f);
-    bool good = !ferror(f);
-    return fclose(f) == 0 && good ? 0 : -1;
+        scenario_check_commands(r, scenario_add_check(r));
 }

@@ -30,9 +30,8 @@
 
 /* ---- logs */
 
-/* The command's log; with NULL, the folder of all. */
-static void log_path(char out[NODE_PATH_BYTES], const struct scenario_run *r,
-                     const struct scenario_command *c)
+void scenario_command_log(char out[NODE_PATH_BYTES], const struct scenario_run *r,
+                          const struct scenario_command *c)
 {
     if (c == NULL)
         (void)snprintf(out, NODE_PATH_BYTES, "%.4000s/commands", r->net.dir);
@@ -45,10 +44,10 @@ int scenario_commands_init(struct scenario_run *r)
     char path[NODE_PATH_BYTES];
     for (uint32_t i = 0; i < r->s.command_count; i++) {
         r->commands[i].exit_code = -1;
-        log_path(path, r, &r->s.commands[i]);
+        scenario_command_log(path, r, &r->s.commands[i]);
         (void)unlink(path); /* of an earlier run in this folder */
     }
-    log_path(path, r, NULL);
+    scenario_command_log(path, r, NULL);
     return r->s.command_count > 0 ? node_home_folder(&r->cli, r->err, path, NULL) : NODE_EXIT_OK;
 }
 
@@ -68,20 +67,21 @@ struct variables {
     char home[NODE_PATH_BYTES];
 };
 
-static void set_network(struct variables *t, const struct testnet *net, uint32_t node)
+static void set_network(struct variables *t, const struct scenario_run *r, uint32_t node)
 {
-    (void)snprintf(t->rpc, sizeof t->rpc, HTTP_URL, testnet_http_port(net, node));
-    (void)snprintf(t->ws, sizeof t->ws, "ws://127.0.0.1:%u", testnet_ws_port(net, node));
+    const struct testnet *net = &r->net;
+    (void)snprintf(t->rpc, sizeof t->rpc, HTTP_URL, r->proxy.ports.http[node]);
+    (void)snprintf(t->ws, sizeof t->ws, "ws://127.0.0.1:%u", r->proxy.ports.ws[node]);
     for (uint32_t i = 0; i < testnet_count(net); i++) {
         const size_t len = strlen(t->rpcs);
         (void)snprintf(t->rpcs + len, sizeof t->rpcs - len, "%s" HTTP_URL, i > 0 ? "," : "",
-                       testnet_http_port(net, i));
+                       r->proxy.ports.http[i]);
     }
     (void)snprintf(t->chain_id, sizeof t->chain_id, "%" PRIu64, net->chain_id);
     testnet_path(t->home, net, node, NULL);
     if (!net->has_l1)
         return;
-    testnet_l1_url(t->l1, net);
+    scenario_proxy_l1_url(t->l1, &r->proxy, net);
     (void)snprintf(t->l1_chain_id, sizeof t->l1_chain_id, "%" PRIu64, net->l1_chain_id);
     td_addr_print(t->contract, &net->contract);
 }
@@ -121,7 +121,7 @@ static pid_t spawn(const struct scenario_run *r, const struct scenario_command *
 {
     struct variables t = {0};
     char *path = search_path();
-    set_network(&t, &r->net, c->node);
+    set_network(&t, r, c->node);
     set_accounts(&t, c->account);
     (void)snprintf(t.seed, sizeof t.seed, "%" PRIu64, r->seed);
     (void)snprintf(t.run, sizeof t.run, "%" PRIu32, run);
@@ -166,11 +166,15 @@ static void count_run(struct scenario_run *r, uint32_t i, int code)
         st->exit_code = code;
     if (code == 0 || ++st->failures > 1)
         return;
-    (void)fprintf(r->out, "%6.1f s  command %s, run %" PRIu32 ": exit code %d%s\n", seconds(r),
-                  r->s.commands[i].name, st->started, code,
-                  st->stop == SCENARIO_TIMED_OUT ? ", stopped at its timeout" : "");
-    log_path(log, r, &r->s.commands[i]);
+    st->has_timed_out = st->stop == SCENARIO_TIMED_OUT;
+    scenario_say(r, "command %s, run %" PRIu32 ": exit code %d%s\n", r->s.commands[i].name,
+                 st->started, code, st->has_timed_out ? ", stopped at its timeout" : "");
+    scenario_command_log(log, r, &r->s.commands[i]);
     testnet_tail(r->out, log, TAIL_LINES, "            ");
+    FILE *output = fmemopen(st->output, sizeof st->output - 1u, "w");
+    TD_ASSERT(output != NULL);
+    testnet_tail(output, log, TAIL_LINES, "");
+    (void)fclose(output);
 }
 
 static void start_run(struct scenario_run *r, uint32_t i)
@@ -178,16 +182,19 @@ static void start_run(struct scenario_run *r, uint32_t i)
     const struct scenario_command *c = &r->s.commands[i];
     struct scenario_command_state *st = &r->commands[i];
     char log[NODE_PATH_BYTES];
+    const bool was_killed = st->stop == SCENARIO_KILLED;
     st->started_ms = scenario_now_ms(r);
     st->stop = SCENARIO_NOT_STOPPED;
     if (st->started == 0)
         st->begun_ms = scenario_is_gated(&c->gate) ? st->started_ms : c->at_ms;
-    if (++st->started == 1)
-        (void)fprintf(r->out, "%6.1f s  command %s\n", seconds(r), c->name);
-    log_path(log, r, c);
-    FILE *f = c->times != 1 ? fopen(log, "ae") : NULL;
+    st->started += !was_killed;
+    if (st->started == 1 || was_killed)
+        scenario_say(r, "command %s%s\n", c->name, was_killed ? " starts again" : "");
+    scenario_command_log(log, r, c);
+    FILE *f = c->times != 1 || was_killed ? fopen(log, "ae") : NULL;
     if (f != NULL) {
-        (void)fprintf(f, "--- run %" PRIu32 " at %.1f s\n", st->started, seconds(r));
+        (void)fprintf(f, "--- run %" PRIu32 "%s at %.1f s\n", st->started,
+                      was_killed ? " again" : "", seconds(r));
         (void)fclose(f);
     }
     st->keeper = spawn(r, c, log, st->started);
@@ -206,8 +213,11 @@ static void watch_run(struct scenario_run *r, uint32_t i, bool closed)
     const bool late = c->timeout_ms > 0 && scenario_now_ms(r) >= st->started_ms + c->timeout_ms;
     int status;
     if (waitpid(st->keeper, &status, WNOHANG) == st->keeper) {
+        scenario_clients_look(r); /* a power cut may be the cause */
         st->keeper = 0;
-        if (WIFEXITED(status)) /* the shell had ended, and only its children were left */
+        /* The shell had ended, and only its children were left. */
+        if (WIFEXITED(status) &&
+            (st->stop != SCENARIO_KILLED || WEXITSTATUS(status) != 128 + SIGKILL))
             st->stop = SCENARIO_NOT_STOPPED;
         if (st->stop == SCENARIO_TIMED_OUT)
             count_run(r, i, EXIT_TIMEOUT);
@@ -223,8 +233,7 @@ static void watch_run(struct scenario_run *r, uint32_t i, bool closed)
 
 static void time_out(struct scenario_run *r, uint32_t i)
 {
-    (void)fprintf(r->out, "%6.1f s  command %s: its block or batch has not come\n", seconds(r),
-                  r->s.commands[i].name);
+    scenario_say(r, "command %s: its block or batch has not come\n", r->s.commands[i].name);
     r->commands[i].over = true;
     count_run(r, i, SCENARIO_EXIT_NOT_RUN);
 }
@@ -240,14 +249,17 @@ static void advance(struct scenario_run *r, uint32_t i)
         watch_run(r, i, closed);
     if (st->keeper > 0 || st->over)
         return;
-    st->over = closed || (c->times > 0 && st->started == c->times);
+    const bool was_killed = st->stop == SCENARIO_KILLED;
+    st->over = closed || (c->times > 0 && st->started == c->times && !was_killed);
+    st->over_ms = now;
+    if (!st->over && scenario_command_is_down(r, i))
+        return;
     if (st->over)
-        (void)fprintf(r->out,
-                      "%6.1f s  command %s is over: %" PRIu32 " passed, %" PRIu32 " failed%s\n",
-                      seconds(r), c->name, st->runs - st->failures, st->failures,
-                      st->stop == SCENARIO_CLOSED ? ", 1 stopped" : "");
+        scenario_say(r, "command %s is over: %" PRIu32 " passed, %" PRIu32 " failed%s\n", c->name,
+                     st->runs - st->failures, st->failures,
+                     st->stop == SCENARIO_CLOSED ? ", 1 stopped" : "");
     else if (st->started == 0 ? now >= c->at_ms && scenario_is_open(r, &c->gate)
-                              : now >= st->started_ms + c->every_ms)
+                              : was_killed || now >= st->started_ms + c->every_ms)
         start_run(r, i);
     else if (st->started == 0 && scenario_is_gated(&c->gate) && now >= r->s.end_ms &&
              now >= c->at_ms)
@@ -276,7 +288,7 @@ int scenario_commands_setup_result(const struct scenario_run *r)
     for (uint32_t i = 0; i < r->s.command_count; i++) {
         if (r->commands[i].failures == 0)
             continue;
-        log_path(log, r, &r->s.commands[i]);
+        scenario_command_log(log, r, &r->s.commands[i]);
         return node_cli_fail(&r->cli, r->err, NODE_EXIT_CHECK_FAILED,
                              "%s:%" PRIu32 ": the set-up command %s failed\nIts output: %s",
                              r->file, r->s.commands[i].line, r->s.commands[i].name, log);
@@ -293,7 +305,7 @@ void scenario_commands_free(struct scenario_run *r)
     for (uint32_t i = 0; i < r->s.command_count; i++)
         if (r->commands[i].keeper > 0)
             (void)waitpid(r->commands[i].keeper, NULL, 0);
-    log_path(folder, r, NULL);
+    scenario_command_log(folder, r, NULL);
     if (r->s.command_count > 0)
         (void)fprintf(r->out, "the commands' output: %s\n", folder);
 }
@@ -303,6 +315,10 @@ void scenario_commands_free(struct scenario_run *r)
 int64_t scenario_command_metric(const struct scenario_run *r, const struct scenario_expect *e)
 {
     const struct scenario_command_state *st = &r->commands[e->command];
+    char log[NODE_PATH_BYTES];
+    scenario_command_log(log, r, &r->s.commands[e->command]);
+    if (strcmp(e->metric, "command_lines") == 0)
+        return (int64_t)scenario_count_lines(log, e->label);
     return strcmp(e->metric, "command_runs") == 0       ? (int64_t)st->runs
            : strcmp(e->metric, "command_failures") == 0 ? (int64_t)st->failures
                                                         : st->exit_code;

@@ -1,7 +1,8 @@
 /* The ends of a scenario's daemons: whether a fault explains each, and what follows. */
-#define _POSIX_C_SOURCE 200809L
+#define _GNU_SOURCE /* W_EXITCODE */
 #include <inttypes.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 
@@ -54,23 +55,26 @@ static bool can_cause(const struct testnet_fault *f, int code)
            (f->kind == TESTNET_FAULT_DISK && (is_word(f, "eio") || is_word(f, "full")));
 }
 
-static bool is_explained(const struct scenario_run *r, uint32_t daemon, int code)
+/* The faults that explain it have thereby had an effect. */
+static bool is_explained(struct scenario_run *chain, uint32_t daemon, int code)
 {
-    if ((daemon < SCENARIO_NODES_MAX && !scenario_honest(r, daemon)) ||
-        (r->stops_daemons && (code == NODE_EXIT_OK || code == TERMINATED)))
-        return true;
+    struct scenario_run *r = chain->first != NULL ? chain->first : chain;
+    bool explained = (daemon < SCENARIO_NODES_MAX && !scenario_honest(chain, daemon)) ||
+                     (chain->stops_daemons && (code == NODE_EXIT_OK || code == TERMINATED));
     for (uint32_t i = 0; i < r->s.fault_count; i++) {
+        struct scenario_fault_state *st = &r->faults[i];
         struct testnet_fault f = r->s.faults[i].fault;
-        f.a = r->faults[i].set;
-        const bool is_past = simk_is_inside() && r->faults[i].state == SCENARIO_OVER &&
-                             !damages(&f) &&
-                             scenario_now_ms(r) > r->faults[i].over_ms + AFTERMATH_MS;
-        if (r->faults[i].state != SCENARIO_WAITS && !is_past && r->s.faults[i].rpc[0] == '\0' &&
-            !r->s.faults[i].upgrades && !r->s.faults[i].hits_second && can_cause(&f, code) &&
-            testnet_fault_covers(&f, &r->net, daemon))
-            return true;
+        f.a = st->set;
+        const bool is_past = simk_is_inside() && st->state == SCENARIO_OVER && !damages(&f) &&
+                             scenario_now_ms(r) > st->over_ms + AFTERMATH_MS;
+        if (st->state == SCENARIO_WAITS || is_past || !scenario_hits_daemons(&r->s.faults[i]) ||
+            r->s.faults[i].hits_second != (chain != r) || !can_cause(&f, code) ||
+            !testnet_fault_covers(&f, &chain->net, daemon))
+            continue;
+        explained = true;
+        st->has_hit |= st->state == SCENARIO_ACTIVE && f.kind == TESTNET_FAULT_KILL;
     }
-    return false;
+    return explained;
 }
 
 /* Whether a node has stopped at a protocol version that its release lacks, and will be upgraded. */
@@ -110,7 +114,8 @@ static void note_end(struct scenario_run *r, uint32_t daemon, int status)
     if (daemon < SCENARIO_NODES_MAX && r->nodes[daemon].exit_code < 0)
         r->nodes[daemon].exit_code = code;
     if (!explained || !r->stops_daemons)
-        fprintf(r->out, "%6.1f s  %s ended: %d\n", (double)scenario_now_ms(r) / 1000.0, name, code);
+        scenario_say(r, "%s%s ended: %d\n", name, r->first != NULL ? " of chain 2" : "", code);
+    d->exits[code] = true;
     if (r->s.restarts)
         testnet_restart_note(&d->restarts, &r->net, daemon, status);
     if (explained)
@@ -140,10 +145,51 @@ static void reap_replaced(struct scenario_run *r, uint32_t daemon)
         note_end(r, daemon, status);
 }
 
+/* Takes in a line of the second chain's `testnet up`, whose children most of its daemons are.  It
+ * cannot tell the end of another's child from SIGKILL, which only faults send. */
+static void take_line(struct scenario_run *second, const char *line)
+{
+    char name[TESTNET_SERVICE_NAME_BYTES], begin[sizeof name + 16u];
+    if (strncmp(line, "✗ ", strlen("✗ ")) != 0)
+        return;
+    for (uint32_t i = 0; i < TESTNET_DAEMONS; i++) {
+        testnet_daemon_name(name, i);
+        const size_t len = (size_t)snprintf(begin, sizeof begin, "✗ %s ended: ", name);
+        if (strncmp(line, begin, len) != 0)
+            continue;
+        const int value = (int)strtol(line + len + strcspn(line + len, "0123456789"), NULL, 10);
+        const bool is_signal = strncmp(line + len, "signal", strlen("signal")) == 0;
+        if (!is_signal || value != SIGKILL)
+            note_end(second, i, is_signal ? W_EXITCODE(0, value) : W_EXITCODE(value, 0));
+    }
+}
+
+static void reap_second(struct scenario_run *r)
+{
+    char path[NODE_PATH_BYTES], line[NODE_PATH_BYTES];
+    struct scenario_daemons *d = &r->second->daemons;
+    bool has_news = false;
+    scenario_reap(r->second);
+    testnet_service_log(path, &r->net, TESTNET_SECOND);
+    FILE *log = fopen(path, "re");
+    if (log == NULL)
+        return;
+    (void)fseek(log, d->log_at, SEEK_SET);
+    for (; fgets(line, sizeof line, log) != NULL && strchr(line, '\n') != NULL; has_news = true) {
+        d->log_at += (long)strlen(line);
+        take_line(r->second, line);
+    }
+    (void)fclose(log);
+    if (has_news)
+        scenario_second_refresh(r);
+}
+
 void scenario_reap(struct scenario_run *r)
 {
     struct scenario_daemons *d = &r->daemons;
     int status;
+    if (r->second != NULL)
+        reap_second(r);
     for (uint32_t i = 0; i < TESTNET_DAEMONS; i++) {
         const pid_t pid = testnet_daemon(&r->net, i)->pid;
         if (i == testnet_service_daemon(TESTNET_DEPLOY))
@@ -164,19 +210,22 @@ void scenario_restart(struct scenario_run *r)
     for (uint32_t daemon;
          (daemon = testnet_restart_next(&r->daemons.restarts, &r->net)) < TESTNET_DAEMONS;) {
         testnet_daemon_name(name, daemon);
-        fprintf(r->out, "%6.1f s  %s starts again\n", (double)scenario_now_ms(r) / 1000.0, name);
+        scenario_say(r, "%s starts again\n", name);
     }
 }
 
 void scenario_try_forbidden(struct scenario_run *r)
 {
-    struct scenario_daemons *d = &r->daemons;
+    struct scenario_run *chain =
+        r->second != NULL && r->daemons.forbidding_code == 0 ? r->second : r;
+    struct scenario_daemons *d = &chain->daemons;
     char name[TESTNET_SERVICE_NAME_BYTES];
     if (d->forbidding_code == 0 || d->has_tried_forbidden)
         return;
     d->has_tried_forbidden = true;
-    const struct testnet_process *p = testnet_daemon(&r->net, d->forbidden);
-    if (!testnet_alive(p) && testnet_daemon_start(&r->net, d->forbidden, true) != 0)
+    const struct testnet_process *p = testnet_daemon(&chain->net, d->forbidden);
+    if (!testnet_alive(p) && (testnet_daemon_start(&chain->net, d->forbidden, true) != 0 ||
+                              testnet_save(&chain->net) != 0))
         return;
     for (const int64_t end = scenario_now_ms(r) + START_MS; !r->stop && scenario_now_ms(r) < end;)
         scenario_wait_step(r);

@@ -13,6 +13,7 @@
 
 #include "base/host/clock.h"
 #include "testnet/network/process.h"
+#include "testnet/virtual/kernel/control.h"
 
 #define POLL_NS 20000000L /* an adoption sends no signal */
 #define ASKED_MAX 1024u
@@ -39,6 +40,7 @@ static _Noreturn void become_shell(const struct scenario_script *script)
     (void)signal(SIGPIPE, SIG_DFL); /* exec keeps it ignored, and pipelines need it */
     (void)sigprocmask(SIG_SETMASK, &none, NULL);
     set_environment(script);
+    simk_join_machine(script->log);
     if (chdir(script->folder) == 0)
         execl("/bin/sh", "sh", "-c", script->text, (char *)NULL);
     dprintf(STDERR_FILENO, "cannot run /bin/sh in %s: %s\n", script->folder, strerror(errno));
@@ -78,9 +80,9 @@ static void signal_children(int number, pid_t group, struct asked *asked)
         closedir(all);
 }
 
-/* True once the shell has ended; false if SIGTERM comes first.  The shell stays unreaped, which
- * keeps its group's id. */
-static bool await_end(pid_t shell, const sigset_t *signals)
+/* Returns 0 once the shell has ended, or SIGTERM or SIGUSR1 if that comes first.  The shell stays
+ * unreaped, which keeps its group's id. */
+static int await_end(pid_t shell, const sigset_t *signals)
 {
     int number;
     do {
@@ -88,28 +90,29 @@ static bool await_end(pid_t shell, const sigset_t *signals)
         siginfo_t ended = {0};
         while (waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT) == 0 && ended.si_pid != 0) {
             if (ended.si_pid == shell)
-                return true;
+                return 0;
             (void)waitpid(ended.si_pid, NULL, 0);
             ended.si_pid = 0;
         }
-    } while (number != SIGTERM);
-    return false;
+    } while (number != SIGTERM && number != SIGUSR1);
+    return number;
 }
 
 /* Returns the shell's exit status once no child is left. */
-static int end_all(pid_t shell, const sigset_t *signals)
+static int end_all(pid_t shell, const sigset_t *signals, bool is_kill)
 {
     const struct td_clock clock = td_clock_system();
     const uint64_t deadline_ns = td_clock_mono_ns(&clock) + TESTNET_GRACE_MS * UINT64_C(1000000);
     int code = SCENARIO_EXIT_NOT_RUN, status;
     struct asked asked = {.count = 0};
-    (void)kill(-shell, SIGTERM);
+    (void)kill(-shell, is_kill ? SIGKILL : SIGTERM);
     for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) >= 0;) {
         if (pid == shell)
             code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
         if (pid > 0)
             continue;
-        if (td_clock_mono_ns(&clock) < deadline_ns) /* their children are next, once adopted */
+        if (!is_kill &&
+            td_clock_mono_ns(&clock) < deadline_ns) /* their children are next, once adopted */
             signal_children(SIGTERM, shell, &asked);
         else
             signal_children(SIGKILL, 0, NULL);
@@ -124,13 +127,14 @@ static _Noreturn void keep(const struct scenario_script *script, pid_t parent)
     sigemptyset(&signals);
     sigaddset(&signals, SIGTERM);
     sigaddset(&signals, SIGCHLD);
+    sigaddset(&signals, SIGUSR1);
     /* With a group and a name of its own it survives what kills the parent by either. */
     if (setpgid(0, 0) != 0 || prctl(PR_SET_NAME, "keeper") != 0 ||
         prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 || prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 ||
         getppid() != parent)
         _exit(SCENARIO_EXIT_NOT_RUN);
     const int in = open("/dev/null", O_RDONLY);
-    const int out = open(script->log, O_WRONLY | O_CREAT | O_APPEND, 0644);
+    const int out = testnet_log_open(script->log, true);
     if (in < 0 || out < 0 || dup2(in, STDIN_FILENO) < 0 || dup2(out, STDOUT_FILENO) < 0 ||
         dup2(out, STDERR_FILENO) < 0)
         _exit(SCENARIO_EXIT_NOT_RUN);
@@ -141,9 +145,9 @@ static _Noreturn void keep(const struct scenario_script *script, pid_t parent)
     if (shell < 0)
         _exit(SCENARIO_EXIT_NOT_RUN);
     (void)setpgid(shell, shell); /* here too, so that the group exists before it is signalled */
-    const bool ended = await_end(shell, &signals);
-    const int code = end_all(shell, &signals);
-    if (!ended)
+    const int asked = await_end(shell, &signals);
+    const int code = end_all(shell, &signals, asked == SIGUSR1);
+    if (asked != 0)
         (void)raise(SIGKILL); /* any exit status could be the shell's own */
     _exit(code);
 }

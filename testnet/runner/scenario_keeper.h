@@ -1,7 +1,9 @@
 /* Runs a shell script under a keeper: a child process that adopts whatever the script starts, also
  * daemons that leave its session, and ends all of it when the shell ends, when the keeper gets
  * SIGTERM, or when the keeper's parent ends in any way.  They get SIGTERM, and SIGKILL after
- * TESTNET_GRACE_MS. */
+ * TESTNET_GRACE_MS.  After SIGUSR1 they get SIGKILL at once.
+ *
+ * In the simulator a script is a machine of its own, which its log names. */
 #pragma once
 
 #include <stddef.h>
@@ -25,7 +27,7 @@ struct scenario_script {
 };
 
 /* Returns the keeper, for the caller to reap, or -1 with errno.  It exits once nothing of the
- * script is left, with the shell's exit status, or 128 + n after signal n.  If its own SIGTERM
- * came before the shell's end, it dies of a signal instead.  The caller has SIGTERM and SIGCHLD
- * blocked. */
+ * script is left, with the shell's exit status, or 128 + n after signal n.  If its own signal
+ * came before the shell's end, it dies of a signal instead.  The caller has SIGTERM, SIGUSR1 and
+ * SIGCHLD blocked. */
 pid_t scenario_keeper_start(const struct scenario_script *script);

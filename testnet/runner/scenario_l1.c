@@ -33,9 +33,10 @@ int scenario_l1_init(struct scenario_run *r)
     char url[TESTNET_URL_BYTES], path[NODE_PATH_BYTES];
     struct node_genesis_error why = {"out of memory"};
     struct node_genesis *g = calloc(1, sizeof *g);
-    testnet_rpc_init_l1(&r->l1.anvil, &r->net);
-    r->l1.scanned = testnet_profile(r->net.l1_profile)->first_block;
-    testnet_l1_url(url, &r->net);
+    const struct testnet *owner = &scenario_main(r)->net;
+    testnet_rpc_init_l1(&r->l1.anvil, owner);
+    r->l1.scanned = testnet_profile(owner->l1_profile)->first_block;
+    testnet_l1_url(url, owner);
     testnet_path(path, &r->net, 0, "genesis.json");
     bool loaded = g != NULL && node_genesis_load(g, path, &why) == TD_OK;
     if (loaded) {
@@ -223,21 +224,19 @@ static void note_gas(struct scenario_run *r, const json_t *tx, const struct l1_r
     const uint64_t used = simulated > receipt->gas_used ? simulated : receipt->gas_used;
     const uint64_t percent = (100u * limit + used - 1u) / used;
     if (percent > r->l1.gas_percent && percent > GAS_PERCENT_TOLD)
-        fprintf(r->out,
-                "%6.1f s  %.10s in block %" PRIu64 " of L1 used %" PRIu64 " of %" PRIu64 " gas\n",
-                (double)scenario_now_ms(r) / 1000.0,
-                json_string_value(json_object_get(tx, "input")), receipt->block, used, limit);
+        scenario_say(r, "%.10s in block %" PRIu64 " of L1 used %" PRIu64 " of %" PRIu64 " gas\n",
+                     json_string_value(json_object_get(tx, "input")), receipt->block, used, limit);
     r->l1.gas_percent = percent > r->l1.gas_percent ? percent : r->l1.gas_percent;
 }
 
 /* The pieces of a proof go to a verifier that both chains share, so they count for the first. */
-static bool is_for_second_chain(const struct scenario_run *r, const json_t *tx,
-                                enum node_l1_call call)
+static bool is_for_other_chain(const struct scenario_run *r, const json_t *tx,
+                               enum node_l1_call call)
 {
     char own[TD_ADDR_TEXT_BYTES];
     const char *to = json_string_value(json_object_get(tx, "to"));
     td_addr_print(own, &r->l1.contract);
-    return r->net.two_chains && call != NODE_L1_HEADER && call != NODE_L1_PART &&
+    return scenario_main(r)->net.two_chains && call != NODE_L1_HEADER && call != NODE_L1_PART &&
            call != NODE_L1_FINISH && (to == NULL || strcasecmp(to, own) != 0);
 }
 
@@ -254,8 +253,9 @@ static void take_transaction(struct scenario_run *r, const json_t *tx, uint64_t 
         strlen(input) >= 10 && td_hex_decode_fixed(selector, 4, TD_HEX_PREFIXED, input, 10) == TD_OK
             ? node_l1_call_of(selector)
             : NODE_L1_CALLS;
-    note_gas(r, tx, &receipt, call);
-    if (call == NODE_L1_CALLS || is_for_second_chain(r, tx, call))
+    if (r->first == NULL)
+        note_gas(r, tx, &receipt, call);
+    if (call == NODE_L1_CALLS || is_for_other_chain(r, tx, call))
         return;
     r->l1.reverted += !receipt.success;
     if (!receipt.success)
@@ -328,6 +328,8 @@ void scenario_l1_look(struct scenario_run *r)
 {
     struct scenario_l1 *l = &r->l1;
     const uint64_t set = l->set;
+    if (r->second != NULL)
+        scenario_l1_look(r->second);
     look_at_prover(r);
     if (l1_rpc_head(l->at.rpc, L1_LATEST, &l->at.head) != TD_OK ||
         l->at.head.number <= l->scanned ||
@@ -340,7 +342,7 @@ void scenario_l1_look(struct scenario_run *r)
         l->set > set)
         l->events[SCENARIO_NEW_SET].fresh = true;
     check_tags(r);
-    if (r->s.deposits && l->scanned % DEPOSIT_BLOCKS == 0)
+    if (r->s.deposits && !r->timeline_over && l->scanned % DEPOSIT_BLOCKS == 0)
         deposit(l);
 }
 
@@ -375,6 +377,8 @@ bool scenario_l1_began(struct scenario_run *r, const struct scenario_fault *f,
     for (uint32_t i = 0; i < NODE_L1_CALLS; i++)
         l->events[i].fresh = l->events[i].fresh && receipt_of(l, l->events[i].tx, &receipt);
     l->scanned -= l->scanned > 0; /* the contract says something else at the same height */
+    if (r->second != NULL)
+        r->second->l1.scanned -= r->second->l1.scanned > 0;
     if (!f->waits || f->on >= NODE_L1_CALLS)
         return true;
     struct scenario_event *e = &l->events[f->on];
@@ -392,17 +396,27 @@ bool scenario_l1_lasted(const struct scenario_run *r, uint32_t fault)
 
 /* ---- metrics */
 
+uint64_t scenario_count_lines(const char *path, const char *text)
+{
+    char *line = NULL;
+    size_t room;
+    uint64_t count = 0;
+    FILE *f = fopen(path, "re");
+    while (f != NULL && getline(&line, &room, f) > 0)
+        count += strstr(line, text) != NULL;
+    if (f != NULL)
+        fclose(f);
+    free(line);
+    return count;
+}
+
 static uint64_t logged(const struct scenario_run *r, const struct scenario_expect *e)
 {
-    char path[NODE_PATH_BYTES], line[512];
+    char path[NODE_PATH_BYTES];
     uint64_t count = 0;
     for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
         testnet_service_log(path, &r->net, TESTNET_SETTLE + i);
-        FILE *f = (e->of >> i & 1u) != 0 ? fopen(path, "re") : NULL;
-        while (f != NULL && fgets(line, sizeof line, f) != NULL)
-            count += strstr(line, e->label) != NULL;
-        if (f != NULL)
-            fclose(f);
+        count += (e->of >> i & 1u) != 0 ? scenario_count_lines(path, e->label) : 0;
     }
     return count;
 }

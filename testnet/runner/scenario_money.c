@@ -64,11 +64,11 @@ static bool has_settled(struct scenario_run *r, struct scenario_check *c)
 {
     for (uint32_t i = 0; i < testnet_count(&r->net); i++)
         if (scenario_honest(r, i) && r->l1.tags[i][1] < r->healed_height)
-            return scenario_result(c, "liveness", false,
-                                   "n%" PRIu32 " has block %" PRIu64
-                                   " finalized on L1, and not yet %" PRIu64,
-                                   i, r->l1.tags[i][1], r->healed_height);
-    return true;
+            return scenario_result(
+                c, "liveness", false,
+                "n%" PRIu32 "%s has block %" PRIu64 " finalized on L1, and not yet %" PRIu64, i,
+                r->first != NULL ? " of chain 2" : "", r->l1.tags[i][1], r->healed_height);
+    return r->second == NULL || has_settled(r->second, c);
 }
 
 static bool may_wait_for_order(const struct scenario_run *r, uint32_t user)
@@ -102,7 +102,7 @@ static bool have_users_ended(struct scenario_run *r, struct scenario_check *c)
 static void check_liveness(struct scenario_run *r, struct scenario_check *c)
 {
     const bool settles = r->net.mock || r->net.proves;
-    if (!r->recovered) {
+    if (!r->recovered || (r->second != NULL && !r->second->recovered)) {
         scenario_result(c, "liveness", false, "not every node has new blocks");
         return;
     }
@@ -140,7 +140,7 @@ static bool take_receipt(struct scenario_run *r, uint32_t user, const char *line
 {
     struct receipts *all = ctx;
     char tx[TD_HASH_TEXT_BYTES], block[TD_HASH_TEXT_BYTES], number[24], params[sizeof tx + 4u];
-    (void)user;
+    r = r->s.users[user].is_on_second ? r->second : r;
     if (sscanf(line, "receipt %66s %23s %66s", tx, number, block) != 3)
         return true;
     const uint64_t height = strtoull(number, NULL, 10);
@@ -158,7 +158,8 @@ static bool take_receipt(struct scenario_run *r, uint32_t user, const char *line
         all->answers += stands;
         if (has_other || (!stands && !lacks_block(node, height)))
             return scenario_result(all->check, "receipts", false,
-                                   "n%" PRIu32 " has %s of %.18s…, which was in block %" PRIu64, i,
+                                   "n%" PRIu32 "%s has %s of %.18s…, which was in block %" PRIu64,
+                                   i, r->first != NULL ? " of chain 2" : "",
                                    has_other ? "another" : "none", tx, height);
     }
     return true;
@@ -171,6 +172,7 @@ static void check_receipts(struct scenario_run *r, struct scenario_check *c)
         scenario_result(c, "receipts", true,
                         "%" PRIu64 " were given, and stand in %" PRIu64 " answers", all.count,
                         all.answers);
+    scenario_examined(c, all.answers);
 }
 
 /* ---- money */
@@ -192,15 +194,10 @@ static bool read_held(struct scenario_run *r, struct td_wei *out)
     return good;
 }
 
-void scenario_money_begin(struct scenario_run *r)
-{
-    r->knows_held = r->s.l1 && read_held(r, &r->held);
-}
-
 struct moves {
     struct scenario_check *check;
     struct node_http_client l1, second;
-    uint64_t count, deposits, withdrawals; /* that have arrived */
+    uint64_t count; /* that have arrived */
 };
 
 static bool take_move(struct scenario_run *r, uint32_t user, const char *line, void *ctx)
@@ -231,25 +228,42 @@ static bool take_move(struct scenario_run *r, uint32_t user, const char *line, v
                                                                             : "too much");
     r->users[user].arrived += has_arrived;
     all->count += has_arrived;
-    all->deposits += has_arrived && does == SCENARIO_DEPOSITS;
-    all->withdrawals += has_arrived && layer == &all->l1;
     return true;
 }
 
-static bool add_ether(struct td_wei *sum, uint64_t count)
+/* The bridge holds what backs the genesis, and what the chains have minted since, less what it has
+ * paid of what they have burnt.  The users have been paid, and a filler that paid one of them is
+ * repaid in the end.  Others may not have claimed. */
+static bool is_bridge_right(struct scenario_run *r, struct scenario_check *c, uint64_t moves)
 {
-    const struct td_wei one = td_wei_of_u64(ETHER);
-    bool fits = true;
-    for (uint64_t i = 0; i < count && fits; i++)
-        fits = td_wei_add(sum, sum, &one) == TD_OK;
-    return fits;
+    struct scenario_flows flows = {0};
+    struct td_wei held, owed, least,
+        most; /* `held` with what has certainly left, and what may have */
+    if (!scenario_flows_add(&flows, r) ||
+        (r->second != NULL && !scenario_flows_add(&flows, r->second)))
+        return scenario_result(c, "money", false, "no node has every block and trace");
+    if (!read_held(r, &held) || td_wei_add(&owed, &r->net.backing, &flows.minted) != TD_OK ||
+        td_wei_add(&least, &held, &flows.burnt_by_users) != TD_OK ||
+        td_wei_add(&most, &least, &flows.burnt_by_others) != TD_OK)
+        return scenario_result(c, "money", false, "the bridge's balance cannot be read");
+    const bool has_more = td_wei_cmp(&least, &owed) > 0;
+    char wei[TD_WEI_TEXT_BYTES];
+    struct td_wei gap;
+    if ((has_more ? td_wei_sub(&gap, &least, &owed) : td_wei_sub(&gap, &owed, &most)) == TD_OK &&
+        !td_wei_is_zero(&gap)) {
+        td_wei_print(wei, &gap);
+        return scenario_result(c, "money", false,
+                               "after %" PRIu64 " moves the bridge holds too %s, by %s wei", moves,
+                               has_more ? "much" : "little", wei);
+    }
+    return scenario_result(
+        c, "money", true, "%" PRIu64 " moves arrived once, and the bridge holds the difference%s",
+        moves, td_wei_cmp(&most, &owed) > 0 ? ", with what others may still claim" : "");
 }
 
-/* A fast withdrawal leaves the bridge only when the filler is repaid. */
 static bool is_money_right(struct scenario_run *r, struct scenario_check *c)
 {
     struct moves all = {.check = c};
-    struct td_wei now, before = r->held;
     for (uint32_t i = 0; i < r->s.user_count; i++)
         r->users[i].arrived = 0;
     testnet_rpc_init_l1(&all.l1, &r->net);
@@ -258,26 +272,7 @@ static bool is_money_right(struct scenario_run *r, struct scenario_check *c)
     const bool have_arrived = each_line(r, take_move, &all);
     node_http_client_free(&all.second);
     node_http_client_free(&all.l1);
-    if (!have_arrived)
-        return false;
-    if (r->s.command_count > 0 || r->s.deposits)
-        return scenario_result(
-            c, "money", true,
-            "%" PRIu64 " moves arrived once; the bridge is not examined, since others use it too",
-            all.count);
-    if (!r->knows_held || !read_held(r, &now) || !add_ether(&now, all.withdrawals) ||
-        !add_ether(&before, all.deposits))
-        return scenario_result(c, "money", false, "the bridge's balance cannot be read");
-    const int order = td_wei_cmp(&now, &before);
-    return order == 0 ? scenario_result(c, "money", true,
-                                        "%" PRIu64
-                                        " moves arrived once, and the bridge holds the difference",
-                                        all.count)
-                      : scenario_result(c, "money", false,
-                                        "after %" PRIu64 " deposits and %" PRIu64
-                                        " withdrawals the bridge holds too %s",
-                                        all.deposits, all.withdrawals,
-                                        order > 0 ? "much: is the filler repaid?" : "little");
+    return have_arrived && is_bridge_right(r, c, all.count);
 }
 
 /* An order that nobody fills can be claimed after ten minutes.  L1's clock skips them, once all

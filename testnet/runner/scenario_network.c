@@ -12,9 +12,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/file.h"
-#include "base/host/folder.h"
 #include "common/exit_codes.h"
-#include "common/fault/fault.h"
 #include "home/ports.h"
 #include "testnet/commands/up_internal.h"
 #include "testnet/faults/links.h"
@@ -199,7 +197,7 @@ int scenario_network_choose(struct scenario_run *r, bool is_virtual)
     r->net = u->net;
     r->net.batch_blocks = r->s.batch;
     r->net.lag_blocks = r->s.max_lag;
-    r->net.awaited = true;
+    r->net.awaited = r->net.is_audited = true;
     return code == NODE_EXIT_OK ? check_steps(r, is_virtual) : code;
 }
 
@@ -208,6 +206,7 @@ void scenario_network_free(struct scenario_run *r)
     if (r->up != NULL)
         testnet_inputs_free(&r->up->up.inputs);
     free(r->up);
+    free(r->second);
 }
 
 /* ---- making */
@@ -277,15 +276,11 @@ static uint32_t archive_node(const struct scenario *s)
 static int prepare_home(struct scenario_run *r, uint32_t node)
 {
     const struct scenario_settings *own = &r->s.settings[node];
-    char path[NODE_PATH_BYTES], program[NODE_PATH_BYTES],
-        flags[sizeof own->flags + sizeof ARCHIVE_FLAG];
+    char program[NODE_PATH_BYTES], flags[sizeof own->flags + sizeof ARCHIVE_FLAG];
     (void)snprintf(flags, sizeof flags, "%s%s", node == archive_node(&r->s) ? ARCHIVE_FLAG : "",
                    own->flags);
-    testnet_path(path, &r->net, node, "fault");
     scenario_path(program, r, own->program);
-    return td_folder_make(path, NULL) == 0 &&
-                   write_in_home(r, node, "fault/" NODE_FAULT_SIGNED, "") == 0 &&
-                   (flags[0] == '\0' || write_in_home(r, node, TESTNET_FLAGS_FILE, flags) == 0) &&
+    return (flags[0] == '\0' || write_in_home(r, node, TESTNET_FLAGS_FILE, flags) == 0) &&
                    testnet_set_program(&r->net, node, own->program[0] != '\0' ? program : NULL) == 0
                ? NODE_EXIT_OK
                : FAIL(r, NODE_EXIT_CANT_CREATE, "%s/n%" PRIu32 ": %s", r->net.dir, node,
@@ -358,6 +353,30 @@ int scenario_network_start(struct scenario_run *r)
     return code == NODE_EXIT_OK ? save(r) : code;
 }
 
+void scenario_second_refresh(struct scenario_run *r)
+{
+    if (r->second == NULL)
+        return;
+    struct testnet now;
+    if (testnet_chains_load(&now, &r->net) == TD_OK) /* it is replaced whole, or not at all */
+        r->second->net = now;
+}
+
+static int watch_second(struct scenario_run *r)
+{
+    struct scenario_run *second = r->second = calloc(1, sizeof *second);
+    TD_ASSERT(second != NULL);
+    second->first = r;
+    second->cli.spec = r->cli.spec;
+    second->out = r->out;
+    second->err = r->err;
+    second->clock = r->clock;
+    second->s.l1 = true;
+    scenario_second_refresh(r);
+    scenario_watch_init(second);
+    return scenario_l1_init(second);
+}
+
 int scenario_network_complete(struct scenario_run *r)
 {
     struct testnet *t = &r->net;
@@ -376,5 +395,5 @@ int scenario_network_complete(struct scenario_run *r)
     u->reaps_nothing = true;
     code = up_wait_features(u);
     r->stop |= u->stop;
-    return code;
+    return code == NODE_EXIT_OK && t->two_chains ? watch_second(r) : code;
 }

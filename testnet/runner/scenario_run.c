@@ -1,5 +1,5 @@
 /* `tandem testnet run`. */
-#define _XOPEN_SOURCE 700
+#define _GNU_SOURCE /* MAP_ANONYMOUS */
 #include "testnet/runner/scenario_run.h"
 
 #include <errno.h>
@@ -9,23 +9,23 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/core/assert.h"
+#include "base/core/rng.h"
 #include "base/host/file.h"
 #include "base/host/folder.h"
 #include "base/host/secret.h"
 #include "common/exit_codes.h"
 #include "home/assets.h"
 #include "testnet/commands/commands.h"
-#include "testnet/faults/abuse.h"
 #include "testnet/network/accounts.h"
 #include "testnet/network/folder.h"
 #include "testnet/network/process.h"
-#include "testnet/services/chains.h"
 
 #define STEP_MS 100
 #define START_MS 60000
@@ -40,6 +40,7 @@ static int catch_signals(struct scenario_run *r)
     sigaddset(&set, SIGINT);
     sigaddset(&set, SIGTERM);
     sigaddset(&set, SIGCHLD);
+    sigaddset(&set, SIGUSR1); /* for the keepers, from their first instruction on */
     if (sigprocmask(SIG_BLOCK, &set, NULL) == 0)
         r->signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
     return r->signals >= 0
@@ -60,10 +61,14 @@ void scenario_wait_step(struct scenario_run *r)
     scenario_restart(r);
 }
 
-/* ---- faults */
+uint32_t scenario_draw(struct scenario_run *r, uint32_t bound)
+{
+    return (uint32_t)(td_splitmix64(&r->random) % bound);
+}
 
-/* As fork, for a child that ends with this process. */
-static pid_t fork_helper(void)
+/* ---- children */
+
+pid_t scenario_fork(void)
 {
     fflush(NULL);
     pid_t parent = getpid(), pid = fork();
@@ -77,21 +82,16 @@ static pid_t fork_helper(void)
     return 0;
 }
 
-/* A child that does `kind`, or transfers if it is NULL, until it is killed. */
-static pid_t helper(struct scenario_run *r, uint32_t node, const char *kind, int64_t ms)
+/* A child that transfers until it is killed. */
+static pid_t start_load(struct scenario_run *r, int64_t ms)
 {
     char tps[24], seconds[24], accounts[24];
     char *argv[] = {
         (char *)"load",      (char *)"--dir", r->net.dir,           (char *)"--tps", tps,
         (char *)"--seconds", seconds,         (char *)"--accounts", accounts,        NULL};
-    const pid_t pid = fork_helper();
+    const pid_t pid = scenario_fork();
     if (pid != 0)
         return pid;
-    if (kind != NULL) {
-        struct testnet_abuse_result told;
-        testnet_abuse(&told, &r->net, node, kind, (uint64_t)ms);
-        _exit(0);
-    }
     snprintf(tps, sizeof tps, "%" PRIu32, r->s.load);
     snprintf(seconds, sizeof seconds, "%" PRId64, ms / 1000 + 1);
     snprintf(accounts, sizeof accounts, "%u",
@@ -102,7 +102,7 @@ static pid_t helper(struct scenario_run *r, uint32_t node, const char *kind, int
     _exit(0);
 }
 
-static void end_helper(pid_t *pid)
+void scenario_end_child(pid_t *pid)
 {
     if (*pid <= 0)
         return;
@@ -111,229 +111,22 @@ static void end_helper(pid_t *pid)
     *pid = 0;
 }
 
-static struct testnet *network_of(struct scenario_run *r, const struct scenario_fault *f)
-{
-    return f->hits_second ? &r->second : &r->net;
-}
-
-/* Learns which processes run, before a fault puts others in their places.  The second chain has a
- * `testnet up` of its own, which restarts them too. */
-static int refresh(struct scenario_run *r, const struct scenario_fault *f)
-{
-    scenario_reap(r);
-    return !f->hits_second || testnet_chains_load(&r->second, &r->net) == TD_OK
-               ? NODE_EXIT_OK
-               : node_cli_fail(&r->cli, r->err, NODE_EXIT_IO, "%s/testnet.json cannot be read",
-                               r->second.dir);
-}
-
-static void mark_paused(struct scenario_run *r, const struct scenario_fault *f,
-                        const struct scenario_fault_state *st, bool paused)
-{
-    for (uint32_t i = 0; i < testnet_count(&r->net); i++)
-        if (f->rpc[0] == '\0' && !f->hits_second && f->fault.kind == TESTNET_FAULT_PAUSE &&
-            (st->set >> i & 1u) != 0)
-            r->nodes[i].paused = paused;
-}
-
-/* splitmix64 */
-static uint64_t draw(struct scenario_run *r)
-{
-    uint64_t z = r->random += UINT64_C(0x9E3779B97F4A7C15);
-    z = (z ^ z >> 30) * UINT64_C(0xBF58476D1CE4E5B9);
-    z = (z ^ z >> 27) * UINT64_C(0x94D049BB133111EB);
-    return z ^ z >> 31;
-}
-
-/* A node that runs, as the seed has it; any when none does. */
-static uint32_t running_node(struct scenario_run *r)
-{
-    uint32_t count = testnet_count(&r->net), node = (uint32_t)(draw(r) % count);
-    for (uint32_t i = 0; i < count; i++)
-        if (testnet_alive(&r->net.nodes[(node + i) % count]))
-            return (node + i) % count;
-    return node;
-}
-
-/* Whom the fault is about, where that is not known before. */
-static void choose_nodes(struct scenario_run *r, const struct scenario_fault *f,
-                         struct testnet_fault *one)
-{
-    uint64_t all = (UINT64_C(1) << testnet_count(&r->net)) - 1u;
-    uint32_t leader = f->leader ? scenario_leader(r) : UINT32_MAX;
-    if (f->leader)
-        one->a = UINT64_C(1) << (leader == UINT32_MAX ? 0 : leader);
-    if (f->random)
-        one->a = UINT64_C(1) << running_node(r);
-    if (f->to_rest)
-        one->b = all;
-    one->b &= ~one->a;
-}
-
-/* It is over at once, and is not undone. */
-static int upgrade(struct scenario_run *r, uint32_t i)
-{
-    const struct scenario_fault *f = &r->s.faults[i];
-    char program[NODE_PATH_BYTES];
-    scenario_path(program, r, f->program);
-    scenario_reap(r);
-    for (uint32_t node = 0; node < testnet_count(&r->net); node++) {
-        if (!testnet_nodes_have(r->faults[i].set, node))
-            continue;
-        fprintf(r->out, "%6.1f s  upgrade n%" PRIu32 " to %s\n",
-                (double)scenario_now_ms(r) / 1000.0, node,
-                f->program[0] != '\0' ? f->program : "this program");
-        const bool starts =
-            r->daemons.outdated[node] && !testnet_alive(testnet_daemon(&r->net, node));
-        r->daemons.outdated[node] = false;
-        if (testnet_upgrade(&r->net, node, f->program[0] != '\0' ? program : NULL, true) != 0 ||
-            (starts && testnet_daemon_start(&r->net, node, true) != 0))
-            return node_cli_fail(&r->cli, r->err, NODE_EXIT_IO, "cannot upgrade n%" PRIu32 ": %s",
-                                 node, strerror(errno));
-    }
-    r->faults[i].state = SCENARIO_OVER;
-    r->over++;
-    return NODE_EXIT_OK;
-}
-
-/* Says where the simulator has let a fault strike, as the keys that would strike there again. */
-static void tell_strikes(struct scenario_run *r, uint32_t i)
-{
-    struct scenario_fault_state *st = &r->faults[i];
-    struct testnet_fault one = r->s.faults[i].fault;
-    struct simk_fault told;
-    one.a = st->set;
-    one.id = st->id;
-    for (uint32_t daemon = 0, bit = 0; one.trigger.site != SIMK_AT_ONCE && daemon < TESTNET_DAEMONS;
-         daemon++) {
-        if (testnet_machine_request(&told, SIMK_READ, &one, network_of(r, &r->s.faults[i]),
-                                    daemon) != 0)
-            continue;
-        const uint64_t mark = UINT64_C(1) << bit++;
-        if (!told.has_struck || (st->struck & mark) != 0)
-            continue;
-        st->struck |= mark;
-        if (told.struck.nth != 0)
-            fprintf(r->out,
-                    "%6.1f s  line %" PRIu32
-                    " strikes `%s`: call = \"%s\", file = \"%s\", nth = %" PRIu32 "\n",
-                    (double)scenario_now_ms(r) / 1000.0, r->s.faults[i].line, told.process,
-                    testnet_call_name(told.struck.site), told.struck.file, told.struck.nth);
-    }
-}
-
-static int begin_fault(struct scenario_run *r, uint32_t i)
-{
-    const struct scenario_fault *f = &r->s.faults[i];
-    struct scenario_fault_state *st = &r->faults[i];
-    struct testnet_fault one = f->fault;
-    if (f->waits && !scenario_l1_due(r, f, &one))
-        return NODE_EXIT_OK;
-    choose_nodes(r, f, &one);
-    st->begun_ms = f->waits || scenario_is_gated(&f->gate) ? scenario_now_ms(r) : f->at_ms;
-    st->begun_block = r->l1.at.head.number;
-    st->begun_calls = r->l1.calls[f->until];
-    st->set = one.a;
-    if (f->upgrades)
-        return upgrade(r, i);
-    st->state = SCENARIO_ACTIVE;
-    r->active++;
-    r->recovering = false;
-    fprintf(r->out, "%6.1f s  ", (double)scenario_now_ms(r) / 1000.0);
-    if (f->rpc[0] != '\0') {
-        uint32_t node = 0;
-        while ((one.a >> node & 1u) == 0)
-            node++;
-        fprintf(r->out, "rpc %s n%" PRIu32 "\n", f->rpc, node);
-        st->child = helper(r, node, f->rpc, f->for_ms);
-        return st->child > 0 ? NODE_EXIT_OK : NODE_EXIT_IO;
-    }
-    testnet_fault_print(&one, r->out);
-    fprintf(r->out, "%s%s%s\n", f->hits_second ? " of chain 2" : "", f->waits ? ", on " : "",
-            f->waits ? scenario_event_name(f->on) : "");
-    fflush(r->out);
-    mark_paused(r, f, st, true);
-    if (one.kind == TESTNET_FAULT_BYZ)
-        r->liars |= one.a;
-    for (uint32_t node = 0; node < testnet_count(&r->net) && testnet_loses_chain(&one); node++)
-        if (!f->hits_second &&
-            testnet_nodes_have(one.a, node)) /* its tags rise again with its blocks */
-            memset(r->l1.tags[node], 0, sizeof r->l1.tags[node]);
-    int code = refresh(r, f);
-    const uint64_t before_ns = td_clock_mono_ns(&r->clock);
-    if (code == NODE_EXIT_OK)
-        code = testnet_fault_begin(network_of(r, f), &one, &r->cli, r->err, true);
-    st->id = one.id;
-    if (one.kind >= TESTNET_FAULT_L1) /* nobody looked at the nodes meanwhile: that is no stall */
-        r->highest_ns += td_clock_mono_ns(&r->clock) - before_ns;
-    if (code != NODE_EXIT_OK || scenario_l1_began(r, f, &one))
-        return code;
-    st->state = SCENARIO_WAITS;
-    r->active--;
-    return testnet_fault_end(&r->net, st->id, &r->cli, r->err, true);
-}
-
-static int end_fault(struct scenario_run *r, uint32_t i)
-{
-    struct scenario_fault_state *st = &r->faults[i];
-    st->state = SCENARIO_OVER;
-    st->over_ms = scenario_now_ms(r);
-    r->over++;
-    int code = refresh(r, &r->s.faults[i]);
-    if (st->child > 0)
-        end_helper(&st->child);
-    else if (code == NODE_EXIT_OK)
-        code = testnet_fault_end(network_of(r, &r->s.faults[i]), st->id, &r->cli, r->err, true);
-    mark_paused(r, &r->s.faults[i], st, false);
-    if (!r->s.faults[i].waits || r->s.faults[i].for_ms > 0)
-        fprintf(r->out, "%6.1f s  line %" PRIu32 " is over\n", (double)scenario_now_ms(r) / 1000.0,
-                r->s.faults[i].line);
-    if (--r->active == 0)
-        scenario_healed(r);
-    return code;
-}
-
-static bool one_of_events_lasts(const struct scenario_run *r)
-{
-    for (uint32_t i = 0; i < r->s.fault_count; i++)
-        if (r->s.faults[i].waits && r->faults[i].state == SCENARIO_ACTIVE)
-            return true;
-    return false;
-}
-
-/* What is due; `all`: end whatever is active. */
-static int faults(struct scenario_run *r, bool all)
-{
-    int code = NODE_EXIT_OK;
-    int64_t now = scenario_now_ms(r);
-    for (uint32_t i = 0; i < r->s.fault_count && code == NODE_EXIT_OK; i++) {
-        const struct scenario_fault *f = &r->s.faults[i];
-        const bool ends = f->for_ms > 0 || f->waits || f->l1_blocks > 0 || f->lasts_until;
-        if (r->faults[i].state != SCENARIO_ACTIVE)
-            continue;
-        tell_strikes(r, i);
-        r->faults[i].cut_short = !scenario_l1_lasted(r, i);
-        if (all || (ends && !r->faults[i].cut_short && now >= r->faults[i].begun_ms + f->for_ms))
-            code = end_fault(r, i);
-    }
-    for (uint32_t i = 0; i < r->s.fault_count && code == NODE_EXIT_OK && !all; i++)
-        if (r->faults[i].state == SCENARIO_WAITS && now >= r->s.faults[i].at_ms &&
-            scenario_is_open(r, &r->s.faults[i].gate) &&
-            !(r->s.faults[i].waits && one_of_events_lasts(r)))
-            code = begin_fault(r, i);
-    return code;
-}
-
 /* ---- the network */
 
 /* In the simulator the file is a copy, and the current folder is the original's. */
-static void find_folder(struct scenario_run *r)
+static int find_folder(struct scenario_run *r)
 {
     char copy[NODE_PATH_BYTES];
+    const bool is_copy = strcmp(r->file, SIMV_INPUT) == 0;
     (void)snprintf(copy, sizeof copy, "%s", r->file);
-    if (realpath(strcmp(r->file, SIMV_INPUT) == 0 ? "." : dirname(copy), r->folder) == NULL ||
+    if (realpath(is_copy ? "." : dirname(copy), r->folder) == NULL ||
         strncmp(r->folder, "/proc/", 6) == 0) /* a pipe */
         (void)snprintf(r->folder, sizeof r->folder, "/");
+    scenario_path(copy, r, r->s.folder);
+    return is_copy || realpath(copy, r->folder) != NULL
+               ? NODE_EXIT_OK
+               : node_cli_fail(&r->cli, r->err, NODE_EXIT_CONFIG, "%s: folder: %s: %s", r->file,
+                               copy, strerror(errno));
 }
 
 /* The caller frees *out. */
@@ -356,8 +149,7 @@ static int read_file(struct scenario_run *r, uint8_t **out, size_t *out_len)
                              r->file, why.line, why.column, why.text);
     *out = text;
     *out_len = len;
-    find_folder(r);
-    return code;
+    return code == NODE_EXIT_OK ? find_folder(r) : code;
 }
 
 static uint64_t least_height(const struct scenario_run *r)
@@ -369,11 +161,12 @@ static uint64_t least_height(const struct scenario_run *r)
     return least;
 }
 
-/* Until every node has `height`; false after so long, or when asked to stop. */
-static bool wait_height(struct scenario_run *r, uint64_t height, int64_t ms)
+/* Until every node of that chain has `height`; false after so long, or when asked to stop. */
+static bool wait_height(struct scenario_run *r, const struct scenario_run *chain, uint64_t height,
+                        int64_t ms)
 {
     int64_t end = scenario_now_ms(r) + ms;
-    while (!r->stop && least_height(r) < height) {
+    while (!r->stop && least_height(chain) < height) {
         if (scenario_now_ms(r) >= end)
             return false;
         scenario_wait_step(r);
@@ -423,10 +216,8 @@ static int64_t load_ms(const struct scenario *s)
 
 static int start_users(struct scenario_run *r)
 {
-    if (r->s.user_count > 0)
-        scenario_money_begin(r);
     for (uint32_t i = 0; i < r->s.user_count; i++) {
-        r->users[i].pid = fork_helper();
+        r->users[i].pid = scenario_fork();
         if (r->users[i].pid == 0)
             _exit(scenario_user_live(r, i));
         if (r->users[i].pid < 0)
@@ -440,7 +231,7 @@ static int play(struct scenario_run *r)
 {
     int code = NODE_EXIT_OK;
     r->begin_ns = td_clock_mono_ns(&r->clock);
-    if (!wait_height(r, 2, START_MS))
+    if (!wait_height(r, r, 2, START_MS))
         return node_cli_fail(&r->cli, r->err, NODE_EXIT_UNAVAILABLE,
                              "the network makes no blocks\nTheir logs: %s/nK/log", r->net.dir);
     code = scenario_network_complete(r);
@@ -449,40 +240,47 @@ static int play(struct scenario_run *r)
     r->highest_ns = td_clock_mono_ns(&r->clock); /* nobody looked meanwhile */
     scenario_look(r);
     scenario_identify(r);
+    if (!scenario_proxy_start(&r->proxy, &r->s, &r->net, r->seed))
+        return node_cli_fail(&r->cli, r->err, NODE_EXIT_IO, "cannot start the clients' proxy");
     if (!run_commands(r, SCENARIO_SETUP))
         return 128 + SIGINT;
     code = scenario_commands_setup_result(r);
-    if (code != NODE_EXIT_OK)
+    if (code != NODE_EXIT_OK) {
+        scenario_check_commands(r, scenario_add_check(r));
         return code;
+    }
     fprintf(r->out, "  after %.1f s every node has two blocks%s; times count from here\n",
             (double)scenario_now_ms(r) / 1000.0,
             r->s.command_count > 0 ? " and the set-up is done" : "");
     r->begin_ns = td_clock_mono_ns(&r->clock);
+    r->begin_wall_ms = td_clock_wall_ms(&r->clock);
     r->stall_ns = 0;
     if (r->s.load > 0)
-        r->load = helper(r, 0, NULL, load_ms(&r->s));
+        r->load = start_load(r, load_ms(&r->s));
     code = start_users(r);
     while (!r->stop && code == NODE_EXIT_OK &&
            (scenario_commands_step(r, SCENARIO_TIMELINE) || goes_on(r))) {
         if (r->s.l1)
             scenario_l1_look(r);
-        code = faults(r, false);
+        code = scenario_faults_step(r, false);
         scenario_look(r);
         scenario_expect(r, false);
         scenario_wait_step(r);
     }
     if (code == NODE_EXIT_OK)
-        code = faults(r, true);
-    end_helper(&r->load);
+        code = scenario_faults_step(r, true);
+    scenario_end_child(&r->load);
     if (code != NODE_EXIT_OK || r->stop)
         return r->stop ? 128 + SIGINT : code;
     scenario_expect(r, false);
     r->timeline_over = true;
     if (!run_commands(r, SCENARIO_TIMELINE))
         return 128 + SIGINT;
-    r->healed_height = r->highest;
+    for (struct scenario_run *chain = r; chain != NULL; chain = chain->second)
+        chain->healed_height = chain->highest;
     scenario_try_forbidden(r);
-    r->recovered = wait_height(r, r->highest + 2u, r->s.settle_ms);
+    for (struct scenario_run *chain = r; chain != NULL; chain = chain->second)
+        chain->recovered = wait_height(r, chain, chain->highest + 2u, r->s.settle_ms);
     if (!r->recovered && r->healed_ns != 0)
         r->recovery_ns = td_clock_mono_ns(&r->clock) - r->healed_ns;
     if (!run_commands(r, SCENARIO_END))
@@ -495,11 +293,12 @@ static int play(struct scenario_run *r)
 static void clean_up(struct scenario_run *r, bool good)
 {
     for (uint32_t i = 0; i < r->s.fault_count; i++)
-        end_helper(&r->faults[i].child);
-    end_helper(&r->load);
+        scenario_end_child(&r->faults[i].child);
+    scenario_end_child(&r->load);
     for (uint32_t i = 0; i < r->s.user_count; i++)
-        end_helper(&r->users[i].pid);
+        scenario_end_child(&r->users[i].pid);
     scenario_commands_free(r);
+    scenario_proxy_stop(&r->proxy);
     testnet_stop_nodes(&r->net);
     while (waitpid(-1, NULL, WNOHANG) > 0)
         ;
@@ -527,6 +326,10 @@ static int run_here(struct scenario_run *r)
         code = scenario_network_make(r);
     if (code != NODE_EXIT_OK)
         return code;
+    const size_t shared_bytes = SCENARIO_USERS_MAX * sizeof *r->user_commands;
+    r->user_commands =
+        mmap(NULL, shared_bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    TD_ASSERT(r->user_commands != MAP_FAILED);
     scenario_watch_init(r);
     code = r->s.l1 ? scenario_l1_init(r) : NODE_EXIT_OK;
     if (code == NODE_EXIT_OK)
@@ -539,14 +342,21 @@ static int run_here(struct scenario_run *r)
         good = scenario_report(r);
         if (!good) /* unless an earlier moment is marked */
             simk_mark_failure(0);
-        if (r->junit != NULL && scenario_junit(r, r->junit) != 0)
-            code = node_cli_fail(&r->cli, r->err, NODE_EXIT_CANT_CREATE, "%s: %s", r->junit,
-                                 strerror(errno));
+    }
+    if (r->check_count > 0 && !r->stop && (r->junit != NULL || r->report != NULL)) {
+        json_t *results = scenario_results(r);
+        const int written = scenario_results_write(r, results);
+        code = code == NODE_EXIT_OK ? written : code;
+        json_decref(results);
     }
     clean_up(r, good && code == NODE_EXIT_OK);
-    scenario_watch_free(r);
-    if (r->s.l1)
-        scenario_l1_free(r);
+    for (struct scenario_run *chain = r; chain != NULL; chain = chain->second) {
+        scenario_watch_free(chain);
+        scenario_books_free(chain);
+        if (r->s.l1)
+            scenario_l1_free(chain);
+    }
+    (void)munmap(r->user_commands, shared_bytes);
     return code == NODE_EXIT_OK && !good ? NODE_EXIT_CHECK_FAILED : code;
 }
 
@@ -576,20 +386,23 @@ int testnet_run(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--seed", .value = &r->seed_text}, {.name = "--junit", .value = &r->junit},
         {.name = "--dir", .value = &r->dir},        {.name = "--base-port", .value = &r->base},
         {.name = "--keep", .seen = &r->keep},       {.name = "--l1", .value = &r->l1_node},
-        {.name = "--virtual", .seen = &is_virtual}, TESTNET_VIRTUAL_FLAGS(&r->virtual),
+        {.name = "--virtual", .seen = &is_virtual}, {.name = "--report", .value = &r->report},
+        TESTNET_VIRTUAL_FLAGS(&r->virtual),
     };
     const struct node_cli_spec spec = {
         .command = "testnet run",
-        .usage = "usage: tandem testnet run FILE [--seed N] [--junit OUT] [--dir DIR] "
-                 "[--base-port P] [--keep]\n"
-                 "                          [--l1 anvil|geth] [--virtual [OPTION]…]\n\n"
-                 "Makes a network, does to it what the scenario says, and checks what must come of "
-                 "it.  Exit 1\nwhen something does not hold; then, and with --keep, its folders "
-                 "stay.  FILE may be the name of a scenario that comes with Tandem: kill_all.\n"
-                 "It may run your own commands as its load; docs/reference/scenarios.md has the "
-                 "format.\n\n"
-                 "  --virtual           in the simulator: faster than real time, and the same in "
-                 "each run of a seed\n" TESTNET_VIRTUAL_USAGE,
+        .usage =
+            "usage: tandem testnet run FILE [--seed N] [--junit OUT] [--dir DIR] "
+            "[--base-port P] [--keep]\n"
+            "                          [--report OUT] [--l1 anvil|geth] [--virtual [OPTION]…]\n\n"
+            "Makes a network, does to it what the scenario says, and checks what must come of "
+            "it.  Exit 1\nwhen something does not hold; then, and with --keep, its folders "
+            "stay.  FILE may be the name of a scenario that comes with Tandem: kill_all.\n"
+            "It may run your own commands as its load; docs/reference/scenarios.md has the "
+            "format.\n\n"
+            "  --report OUT        the results, and what the run has reached, as JSON\n"
+            "  --virtual           in the simulator: faster than real time, and the same in "
+            "each run of a seed\n" TESTNET_VIRTUAL_USAGE,
         .flags = flags,
         .flag_count = sizeof flags / sizeof flags[0],
         .words_min = 1,
@@ -608,6 +421,7 @@ int testnet_run(FILE *out, FILE *err, int argc, char **argv)
     if (code == NODE_EXIT_OK && !r->cli.help && r->l1_node != NULL &&
         strcmp(r->l1_node, TESTNET_ANVIL) != 0 && strcmp(r->l1_node, TESTNET_GETH) != 0)
         code = node_cli_fail(&r->cli, err, NODE_EXIT_USAGE, "--l1: anvil or geth");
+    r->seed &= UINT32_MAX; /* `sim rollup` varies a scenario by the other bits */
     r->random = r->seed;
     char own[NODE_PATH_BYTES];
     r->file = node_asset_resolve(own, NODE_ASSET_SCENARIO,

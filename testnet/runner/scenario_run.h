@@ -1,6 +1,9 @@
 /* Inside of `tandem testnet run`.
  *
  *     scenario_run.c    the command, and the timeline
+ *     scenario_faults.c    when each fault begins and ends
+ *     scenario_clients.c   faults that kill a command, or a user's
+ *     scenario_proxy.c     faults of the answers to clients; scenario_proxy_ws.c for WebSockets
  *     scenario_network.c   choosing, making and starting the network
  *     scenario_daemons.c   the ends of nodes and services
  *     scenario_user.c   a user's process, whom scenario_money.c and scenario_balances.c check
@@ -9,18 +12,24 @@
  *     scenario_l1.c     what L1 says, and which faults that begins
  *     scenario_endpoint.c  what each node's endpoint of L1 and its /healthz say
  *     scenario_command.c   the user's commands, each run under scenario_keeper.c
- *     scenario_check.c  what must hold in the end, and how it is told */
+ *     scenario_check.c  what must hold in the end
+ *     scenario_report.c    how it is told, with what scenario_reached.c finds in the logs
+ *
+ * A second chain has a struct scenario_run of its own, without a timeline, so that the same code
+ * watches and checks it. */
 #pragma once
 
 #include "base/host/clock.h"
 #include "testnet/network/restart.h"
 #include "testnet/network/rpc.h"
 #include "testnet/runner/scenario.h"
+#include "testnet/runner/scenario_proxy.h"
 #include "testnet/virtual/virtual.h"
 
 /* Heights compared at the end: a day of one-second blocks. */
 #define SCENARIO_HEIGHTS_MAX 100000u
 #define SCENARIO_CHECKS 18u
+#define SCENARIO_OUTPUT_BYTES 2048u
 /* A file in a user's home, and a line of its ledger; see scenario_user.c. */
 #define SCENARIO_HEALED "/healed"
 #define SCENARIO_SERVED "served\n"
@@ -42,18 +51,24 @@ struct scenario_fault_state {
     int64_t begun_ms, over_ms;
     uint64_t begun_block, begun_calls; /* L1's head then, and its count of the calls `until` */
     uint64_t struck; /* a bit for each of its machines, in their order, where that has been said */
-    bool cut_short;  /* the scenario's limit came before its end on L1 */
+    bool has_hit;    /* it has had an effect, in any of its recurrences */
+    struct simk_trigger strike; /* the last one of so many */
+    uint32_t strike_count;
+    bool cut_short; /* the scenario's limit came before its end on L1 */
 };
 
 struct scenario_command_state {
     pid_t keeper; /* of the present run; 0: none */
-    /* Why the newest run was stopped.  One whose time was over neither passed nor failed. */
-    enum { SCENARIO_NOT_STOPPED, SCENARIO_TIMED_OUT, SCENARIO_CLOSED } stop;
+    /* Why the newest run was stopped.  One whose time was over neither passed nor failed, and one
+     * that a fault has killed begins again. */
+    enum { SCENARIO_NOT_STOPPED, SCENARIO_TIMED_OUT, SCENARIO_CLOSED, SCENARIO_KILLED } stop;
     int64_t begun_ms;                 /* of the first run, or its `at` */
     int64_t started_ms;               /* of the newest run */
     uint32_t started, runs, failures; /* runs: those that passed or failed */
     int exit_code;                    /* of the first failure, else 0; -1 before any run's end */
-    bool over;
+    bool over, has_timed_out;         /* in its first failure */
+    int64_t over_ms;
+    char output[SCENARIO_OUTPUT_BYTES]; /* the last lines of its first failure */
 };
 
 struct scenario_expect_state {
@@ -67,7 +82,8 @@ struct scenario_expect_state {
 struct scenario_check {
     const char *name;
     bool good;
-    char text[160];
+    bool is_skipped; /* it is good for lack of anything to examine */
+    char text[320];
 };
 
 /* The newest of its kind that has begun no fault. */
@@ -104,6 +120,8 @@ struct scenario_daemons {
     int forbidding_code; /* and that; 0: none has */
     bool has_tried_forbidden;
     bool outdated[SCENARIO_NODES_MAX]; /* it has stopped at a protocol version, until its upgrade */
+    long log_at;                       /* of a second chain's `up`, as far as it is read */
+    bool exits[UINT8_MAX + 1];         /* the codes with which any has ended */
     uint32_t late;                     /* those that SIGTERM did not end in time */
 };
 
@@ -118,8 +136,10 @@ struct scenario_run {
     struct scenario_daemons daemons;
     bool stops_daemons;
     struct scenario_user_state users[SCENARIO_USERS_MAX];
-    bool knows_held, orders_have_expired;
-    struct td_wei held;           /* by the bridge, before the users began */
+    struct testnet_process *user_commands; /* [users], shared with them: what each waits for */
+    struct scenario_proxy proxy;
+    struct scenario_books *books; /* owned; NULL until a check needs them */
+    bool orders_have_expired;
     uint64_t healed_height;       /* the highest block when the timeline ended */
     char folder[NODE_PATH_BYTES]; /* absolute: the file's, from which its paths count */
     struct testnet_virtual_flags virtual;
@@ -127,15 +147,16 @@ struct scenario_run {
     struct node_cli cli;
     FILE *out, *err;
     struct scenario s;
-    struct testnet net, second; /* the second chain's, as last read */
-    uint64_t seed, random;      /* random: the generator's state, from seed */
-    const char *file, *dir, *base, *junit, *seed_text, *l1_node;
+    struct testnet net;
+    struct scenario_run *second, *first; /* the other chain's, if any; `second` is owned */
+    uint64_t seed, random;               /* random: the generator's state, from seed */
+    const char *file, *dir, *base, *junit, *report, *seed_text, *l1_node;
     bool keep;
     struct td_clock clock;
     int signals;
     bool stop;
     pid_t load;
-    uint64_t begin_ns;
+    uint64_t begin_ns, begin_wall_ms; /* of the timeline */
     struct scenario_node nodes[SCENARIO_NODES_MAX];
     struct scenario_fault_state faults[SCENARIO_FAULTS_MAX];
     struct scenario_command_state commands[SCENARIO_COMMANDS_MAX];
@@ -175,10 +196,36 @@ static inline bool scenario_is_open(const struct scenario_run *r, const struct s
     return r->highest >= gate->block && r->l1.status.committed >= gate->batch;
 }
 
+/* Returns the run that has the timeline. */
+static inline const struct scenario_run *scenario_main(const struct scenario_run *r)
+{
+    return r->first != NULL ? r->first : r;
+}
+
 /* Since the beginning. */
 int64_t scenario_now_ms(const struct scenario_run *r);
 /* Waits a tenth of a second or for a signal, and sees to the daemons that have ended. */
 void scenario_wait_step(struct scenario_run *r);
+
+/* As fork, for a child that ends with this process; and its end, if *pid is one. */
+pid_t scenario_fork(void);
+void scenario_end_child(pid_t *pid);
+/* Returns a number below `bound`, as the seed has it. */
+uint32_t scenario_draw(struct scenario_run *r, uint32_t bound);
+
+/* ---- scenario_faults.c */
+/* Begins and ends what is due, or with `all` ends whatever is active.  Returns an exit code. */
+int scenario_faults_step(struct scenario_run *r, bool all);
+/* Notes, and says, where the simulator has let a fault strike. */
+void scenario_note_strike(struct scenario_run *r, uint32_t fault, const struct simk_fault *told);
+
+/* ---- scenario_clients.c */
+/* Begins or ends a fault of a command or of users.  Returns an exit code. */
+int scenario_clients_fault(struct scenario_run *r, uint32_t fault, bool begins);
+/* Lets the active ones strike, and learns which have. */
+void scenario_clients_look(struct scenario_run *r);
+/* Returns whether a fault has struck the command, and lasts. */
+bool scenario_command_is_down(const struct scenario_run *r, uint32_t command);
 
 /* ---- scenario_network.c.  Those that return int return an exit code. */
 /* Writes the path that the file means by `written`. */
@@ -196,6 +243,8 @@ int scenario_network_make(struct scenario_run *r);
 int scenario_network_start(struct scenario_run *r);
 /* Once there are blocks: starts a second chain and the filler, and waits until all can be used. */
 int scenario_network_complete(struct scenario_run *r);
+/* Learns which processes the second chain has now, since its own `testnet up` restarts them too. */
+void scenario_second_refresh(struct scenario_run *r);
 
 /* ---- virtual/scenario.c */
 /* Runs the scenario, whose file has this text, in the simulator.  Returns an exit code. */
@@ -218,17 +267,22 @@ const char *scenario_user_lacks(const struct scenario_user *u, const struct test
 void scenario_user_path(char out[NODE_PATH_BYTES], const struct scenario_run *r, uint32_t user,
                         const char *name);
 /* Returns the account of that user. */
-struct td_addr scenario_user_address(uint32_t index);
+struct td_addr scenario_user_address(const struct scenario *s, uint32_t index);
 /* Is that user, in a child process, until it has all its money.  Returns an exit code. */
 int scenario_user_live(const struct scenario_run *r, uint32_t index);
 
 /* ---- scenario_money.c, scenario_balances.c and scenario_signatures.c */
-/* Notes what the bridge holds before the users begin. */
-void scenario_money_begin(struct scenario_run *r);
 /* Waits for the users and their money, and adds the checks of liveness, money, receipts and
  * balances. */
 void scenario_check_users(struct scenario_run *r);
 void scenario_check_balances(struct scenario_run *r, struct scenario_check *c);
+/* The ether that a chain has taken from the bridge, and given to it, since its genesis. */
+struct scenario_flows {
+    struct td_wei minted, burnt_by_users, burnt_by_others;
+};
+/* Adds those of this chain, up to a node's head.  Returns false if no node has all its traces. */
+bool scenario_flows_add(struct scenario_flows *sum, struct scenario_run *r);
+void scenario_books_free(struct scenario_run *r);
 /* Returns false, and fills `c`, if a node has sent two signed messages for one slot.  *count is the
  * number of slots that were examined. */
 bool scenario_signed_once(const struct scenario_run *r, struct scenario_check *c, uint64_t *count);
@@ -247,8 +301,8 @@ void scenario_evidence(struct scenario_run *r, uint64_t *against_honest, uint64_
 uint32_t scenario_leader(struct scenario_run *r);
 /* Begin, measure and settle what is due.  `end`: those without a time too. */
 void scenario_expect(struct scenario_run *r, bool end);
-#define SCENARIO_EXPECT_TEXT_BYTES 160u
-/* "line 12: blocks >= 1". */
+#define SCENARIO_EXPECT_TEXT_BYTES 256u
+/* "blocks >= 1". */
 void scenario_expect_text(char out[SCENARIO_EXPECT_TEXT_BYTES], const struct scenario *s,
                           const struct scenario_expect *e);
 /* The network is whole from now on. */
@@ -271,6 +325,8 @@ bool scenario_l1_began(struct scenario_run *r, const struct scenario_fault *f,
                        const struct testnet_fault *one);
 /* Whether the fault's `blocks` and `until` are met; true if it has neither. */
 bool scenario_l1_lasted(const struct scenario_run *r, uint32_t fault);
+/* Returns how many lines of a file contain the text. */
+uint64_t scenario_count_lines(const char *path, const char *text);
 int64_t scenario_l1_metric(const struct scenario_run *r, const struct scenario_expect *e);
 
 /* ---- scenario_endpoint.c */
@@ -279,6 +335,9 @@ bool scenario_endpoint_metric(const struct scenario_run *r, const struct scenari
                               int64_t *out);
 
 /* ---- scenario_command.c */
+/* Writes the path of the command's log; with NULL, of the folder of all. */
+void scenario_command_log(char out[NODE_PATH_BYTES], const struct scenario_run *r,
+                          const struct scenario_command *c);
 /* Make the folder of their logs.  An exit code; free after any. */
 int scenario_commands_init(struct scenario_run *r);
 /* End every run, wait until nothing of it is left, and say where the output is. */
@@ -296,11 +355,25 @@ struct scenario_check *scenario_add_check(struct scenario_run *r);
 /* Fills that line, and returns `good`. */
 __attribute__((format(printf, 4, 5))) bool
 scenario_result(struct scenario_check *c, const char *name, bool good, const char *format, ...);
+/* Marks a good check as skipped if it has examined nothing. */
+void scenario_examined(struct scenario_check *c, uint64_t count);
+/* Adds a check of the second chain to the same of the first. */
+void scenario_check_merge(struct scenario_check *c, const struct scenario_check *second);
+void scenario_check_commands(const struct scenario_run *r, struct scenario_check *c);
 void scenario_check(struct scenario_run *r);
+
+/* ---- scenario_report.c */
+/* Begins a line of the timeline. */
+__attribute__((format(printf, 2, 3))) void scenario_say(const struct scenario_run *r,
+                                                        const char *format, ...);
 /* Print the table; whether all is well. */
 bool scenario_report(const struct scenario_run *r);
-/* 0, or -1 with errno. */
-int scenario_junit(const struct scenario_run *r, const char *path);
-/* Copies a simulated run's report to r->junit, and names its suite after r->file.  Returns 0, or -1
- * with errno. */
-int scenario_junit_copy(const struct scenario_run *r, const char *from);
+/* Returns the results as `--report` has them, a new reference. */
+json_t *scenario_results(const struct scenario_run *r);
+/* Writes them to the files of `--report` and `--junit`, where given.  Returns an exit code. */
+int scenario_results_write(const struct scenario_run *r, const json_t *results);
+
+/* ---- scenario_reached.c */
+#define SCENARIO_RESUMED "a command continued an earlier payment"
+/* Adds to `reached` what the logs of this chain show. */
+void scenario_find_reached(json_t *reached, const struct scenario_run *r);

@@ -36,25 +36,30 @@ bool scenario_signed_once(const struct scenario_run *r, struct scenario_check *c
 {
     char path[NODE_PATH_BYTES], line[LINE_BYTES];
     bool is_once = true, has_listed = true;
+    json_t *keys = json_object(); /* a standby shares its validator's */
     *count = 0;
     for (uint32_t i = 0; i < testnet_count(&r->net) && is_once; i++) {
         testnet_path(path, &r->net, i, "fault/" NODE_FAULT_SIGNED);
         if (!scenario_honest(r, i))
             continue;
         FILE *file = fopen(path, "re");
-        json_t *contents = json_object();
+        const char *key = r->nodes[i].address[0] != '\0' ? r->nodes[i].address : path;
+        if (json_object_get(keys, key) == NULL)
+            (void)json_object_set_new_nocheck(keys, key, json_object());
+        json_t *contents = json_object_get(keys, key);
+        const size_t before = json_object_size(contents);
         is_once = file == NULL || take_file(contents, file, line);
         /* Another release's program lists nothing, and a lone validator sends nothing. */
         has_listed &= json_object_size(contents) > 0 || i >= r->net.validators ||
                       r->net.validators < 2 || r->s.settings[i].program[0] != '\0';
-        *count += json_object_size(contents);
-        json_decref(contents);
+        *count += json_object_size(contents) - before;
         if (file != NULL)
             (void)fclose(file);
         if (!is_once)
             scenario_result(c, "no double vote", false, "n%" PRIu32 " has sent two of: %.100s", i,
                             line);
     }
+    json_decref(keys);
     if (is_once && !has_listed)
         return scenario_result(c, "no double vote", false, "a validator has listed no signature");
     return is_once;
@@ -63,6 +68,7 @@ bool scenario_signed_once(const struct scenario_run *r, struct scenario_check *c
 void scenario_check_durability(const struct scenario_run *r, struct scenario_check *c)
 {
     char path[NODE_PATH_BYTES], line[LINE_BYTES];
+    uint64_t count = 0;
     scenario_result(c, "durability", true, "no vote or proposal before its block was on disk");
     for (uint32_t i = 0; i < testnet_count(&r->net) && c->good; i++) {
         testnet_path(path, &r->net, i, "fault/" NODE_FAULT_SIGNED);
@@ -71,10 +77,12 @@ void scenario_check_durability(const struct scenario_run *r, struct scenario_che
             continue;
         while (c->good && fgets(line, sizeof line, file) != NULL) {
             line[strcspn(line, "\n")] = '\0';
+            count++;
             if (is_unstored(line))
                 scenario_result(c, "durability", false, "n%" PRIu32 " had not stored the %.100s", i,
                                 line + strlen(NODE_FAULT_UNSTORED));
         }
         (void)fclose(file);
     }
+    scenario_examined(c, count);
 }

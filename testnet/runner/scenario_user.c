@@ -61,7 +61,7 @@ struct user {
 const char *scenario_user_lacks(const struct scenario_user *u, const struct testnet *t)
 {
     if (u->does == SCENARIO_PAYS)
-        return NULL;
+        return u->is_on_second && !t->two_chains ? "chains = 2" : NULL;
     if (u->does == SCENARIO_PAYS_ENCRYPTED)
         return testnet_has_payer(t) ? NULL
                                     : "two validators or more, and protocol version 3 or later";
@@ -126,7 +126,7 @@ static bool send_payment(struct user *u, struct node_http_client *node,
 {
     uint8_t raw[NODE_TRANSFER_BYTES_MAX];
     char params[2u * sizeof raw + 8u], hex[2u * sizeof raw + 3u];
-    struct node_transfer transfer = {.chain_id = u->r->net.chain_id,
+    struct node_transfer transfer = {.chain_id = u->r->net.chain_id + u->spec->is_on_second,
                                      .gas_limit = GAS_LIMIT,
                                      .fee_cap = td_wei_of_u64(FEE_CAP),
                                      .tip_cap = td_wei_of_u64(td_rng_below(&u->rng, GWEI)),
@@ -150,8 +150,14 @@ static bool pay(struct user *u)
 {
     char url[TESTNET_URL_BYTES], hash[TD_HASH_TEXT_BYTES];
     struct node_http_client node, encrypted;
-    testnet_rpc_init(&node, &u->r->net, any_node(u), TIMEOUT_MS);
-    (void)snprintf(url, sizeof url, LOCAL_URL "/encrypted", testnet_http_port(&u->r->net, 0));
+    if (u->spec->is_on_second) {
+        const struct testnet *second = &u->r->second->net;
+        testnet_rpc_init(&node, second, (uint32_t)td_rng_below(&u->rng, testnet_count(second)),
+                         TIMEOUT_MS);
+    } else {
+        node_http_client_init(&node, "127.0.0.1", u->r->proxy.ports.http[any_node(u)], TIMEOUT_MS);
+    }
+    (void)snprintf(url, sizeof url, LOCAL_URL "/encrypted", u->r->proxy.ports.http[0]);
     TD_ASSERT(node_http_client_open(&encrypted, url, TIMEOUT_MS, NODE_HTTP_BODY_MAX) == TD_OK);
     const bool has_paid =
         send_payment(u, &node, u->spec->does == SCENARIO_PAYS_ENCRYPTED ? &encrypted : &node,
@@ -164,39 +170,8 @@ static bool pay(struct user *u)
 
 /* ---- commands */
 
-/* Runs `tandem` with the words of `line`, which has no other spaces, and returns its exit code. */
-static int run_command(const struct user *u, uint32_t node, const char *line)
-{
-    char l1[TESTNET_URL_BYTES], program[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
-    struct testnet_words w = {.count = 0};
-    struct testnet_process command = {.pid = 0};
-    int status = -1;
-    testnet_l1_url(l1, &u->r->net);
-    testnet_words_add(&w, "tandem");
-    for (size_t len; (len = strcspn(line, " ")) > 0; line += len + (line[len] == ' '))
-        testnet_words_add(&w, "%.*s", (int)len, line);
-    testnet_words_add(&w, "--home=%s", u->home);
-    testnet_words_add(&w, "--sender=%s/key", u->home);
-    testnet_words_add(&w, "--l1=%s", l1);
-    testnet_words_add(&w, "--rpc=" LOCAL_URL, testnet_http_port(&u->r->net, node));
-    testnet_words_add(&w, TESTNET_RESUBMIT_FLAG);
-    testnet_words_add(&w, "--json");
-    scenario_user_path(log, u->r, u->index, "/log");
-    const struct testnet_program p = {.path = program, .argv = w.argv, .log = log, .bound = true};
-    if (testnet_own_program(program, "") == 0 && testnet_run_program(&command, &p) == 0)
-        (void)waitpid(command.pid, &status, 0);
-    testnet_words_free(&w);
-    /* Neither a crash nor a wrong command line may pass for a refusal. */
-    if (!WIFEXITED(status) || WEXITSTATUS(status) == NODE_EXIT_USAGE ||
-        WEXITSTATUS(status) == NODE_EXIT_INTERNAL) {
-        simk_mark_failure(command.pid);
-        _exit(NODE_EXIT_INTERNAL);
-    }
-    return WEXITSTATUS(status);
-}
-
-/* Copies a member of the last command's result, which is the last line of the log. */
-static void read_result(char *out, size_t room, const struct user *u, const char *name)
+/* Returns the last command's result, which is the last line of the log, or NULL. */
+static json_t *last_result(const struct user *u)
 {
     char log[NODE_PATH_BYTES], *line = NULL;
     size_t len;
@@ -206,10 +181,70 @@ static void read_result(char *out, size_t room, const struct user *u, const char
     testnet_last_line(memory, log);
     TD_ASSERT(fclose(memory) == 0);
     json_t *result = json_loads(line, 0, NULL);
+    free(line);
+    return result;
+}
+
+static void read_result(char *out, size_t room, const struct user *u, const char *name)
+{
+    json_t *result = last_result(u);
     const char *text = json_string_value(json_object_get(result, name));
     (void)snprintf(out, room, "%s", text != NULL ? text : "");
     json_decref(result);
-    free(line);
+}
+
+static bool may_be_killed(const struct user *u)
+{
+    for (uint32_t i = 0; i < u->r->s.fault_count; i++)
+        if (u->r->s.faults[i].victim == SCENARIO_USERS && u->r->s.faults[i].client == u->spec->does)
+            return true;
+    return false;
+}
+
+/* A person who has read the result does not run the command again, however it ended. */
+static int code_after_kill(const struct user *u)
+{
+    json_t *result = last_result(u);
+    const bool has_succeeded = json_is_object(result) && json_object_get(result, "error") == NULL;
+    json_decref(result);
+    return has_succeeded ? NODE_EXIT_OK : 128 + SIGKILL;
+}
+
+/* Runs `tandem` with the words of `line`, which has no other spaces, and returns its exit code. */
+static int run_command(const struct user *u, uint32_t node, const char *line)
+{
+    char l1[TESTNET_URL_BYTES], program[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
+    struct testnet_words w = {.count = 0};
+    struct testnet_process *command = &u->r->user_commands[u->index];
+    int status = -1;
+    scenario_user_path(log, u->r, u->index, "/log");
+    const int prompt = testnet_log_open(log, true);
+    (void)dprintf(prompt, "\n$ tandem %s\n", line);
+    (void)close(prompt);
+    scenario_proxy_l1_url(l1, &u->r->proxy, &u->r->net);
+    testnet_words_add(&w, "tandem");
+    for (size_t len; (len = strcspn(line, " ")) > 0; line += len + (line[len] == ' '))
+        testnet_words_add(&w, "%.*s", (int)len, line);
+    testnet_words_add(&w, "--home=%s", u->home);
+    testnet_words_add(&w, "--sender=%s/key", u->home);
+    testnet_words_add(&w, "--l1=%s", l1);
+    testnet_words_add(&w, "--rpc=" LOCAL_URL, u->r->proxy.ports.http[node]);
+    testnet_words_add(&w, TESTNET_RESUBMIT_FLAG);
+    testnet_words_add(&w, "--json");
+    const struct testnet_program p = {
+        .path = program, .argv = w.argv, .log = log, .bound = true, .is_watched = true};
+    if (testnet_own_program(program, "") == 0 && testnet_run_program(command, &p) == 0)
+        (void)waitpid(command->pid, &status, 0);
+    testnet_words_free(&w);
+    if (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL && may_be_killed(u))
+        return code_after_kill(u);
+    /* Neither a crash nor a wrong command line may pass for a refusal. */
+    if (!WIFEXITED(status) || WEXITSTATUS(status) == NODE_EXIT_USAGE ||
+        WEXITSTATUS(status) == NODE_EXIT_INTERNAL) {
+        simk_mark_failure(command->pid);
+        _exit(NODE_EXIT_INTERNAL);
+    }
+    return WEXITSTATUS(status);
 }
 
 /* A command that got no answer is run again, which must continue it and not repeat it.  If its node
@@ -322,13 +357,20 @@ static void act_once_healed(struct user *u)
     fputs(SCENARIO_SERVED, u->ledger);
 }
 
-struct td_addr scenario_user_address(uint32_t index)
+/* Only the first ten have ether on the second chain, where no load takes these. */
+static uint32_t account_of(const struct scenario *s, uint32_t index)
+{
+    return s->users[index].is_on_second ? index % SCENARIO_LOAD_ACCOUNTS
+                                        : TESTNET_DEV_ACCOUNTS + index;
+}
+
+struct td_addr scenario_user_address(const struct scenario *s, uint32_t index)
 {
     struct td_secp *secp = td_secp_new();
     struct td_secp_key key;
     struct td_addr address;
     TD_ASSERT(secp != NULL);
-    testnet_dev_key(secp, &key, &address, TESTNET_DEV_ACCOUNTS + index);
+    testnet_dev_key(secp, &key, &address, account_of(s, index));
     td_secp_free(secp);
     return address;
 }
@@ -337,7 +379,7 @@ static bool prepare(struct user *u)
 {
     char path[NODE_PATH_BYTES];
     struct td_addr address;
-    const uint32_t account = TESTNET_DEV_ACCOUNTS + u->index;
+    const uint32_t account = account_of(&u->r->s, u->index);
     td_rng_init(&u->rng, u->r->seed << 8 ^ (uint64_t)u->spec->does << 4 ^ u->index);
     u->secp = td_secp_new();
     TD_ASSERT(u->secp != NULL);

@@ -11,7 +11,7 @@
 
 int64_t scenario_now_ms(const struct scenario_run *r)
 {
-    return (int64_t)((td_clock_mono_ns(&r->clock) - r->begin_ns) / 1000000u);
+    return (int64_t)((td_clock_mono_ns(&r->clock) - scenario_main(r)->begin_ns) / 1000000u);
 }
 
 void scenario_watch_init(struct scenario_run *r)
@@ -72,6 +72,8 @@ static void look_at(struct scenario_run *r, uint32_t i)
 void scenario_look(struct scenario_run *r)
 {
     uint64_t least = UINT64_MAX, most = 0;
+    if (r->second != NULL)
+        scenario_look(r->second);
     for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
         r->nodes[i].answers = false;
         if (reachable(r, i))
@@ -148,7 +150,8 @@ void scenario_identify(struct scenario_run *r)
 {
     for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
         json_t *status = page(r, i);
-        address_where(r->nodes[i].address, status, "self");
+        if (status != NULL)
+            address_where(r->nodes[i].address, status, "self");
         json_decref(status);
     }
 }
@@ -183,7 +186,7 @@ static bool round_of(struct scenario_run *r, uint32_t i, uint64_t *out)
 /* Whether a line of the page, as far as `end`, is of this metric and has a label of that value. */
 static bool line_is(const char *line, const char *end, const char *name, const char *label)
 {
-    char quoted[32];
+    char quoted[SCENARIO_LABEL_BYTES + 2u];
     size_t len = strlen(name);
     if (strncmp(line, name, len) != 0 || (line[len] != ' ' && line[len] != '{'))
         return false;
@@ -335,8 +338,10 @@ void scenario_expect_text(char out[SCENARIO_EXPECT_TEXT_BYTES], const struct sce
                           const struct scenario_expect *e)
 {
     const bool named = scenario_metric_of_command(e->metric);
-    snprintf(out, SCENARIO_EXPECT_TEXT_BYTES, "line %" PRIu32 ": %s%s%s %s %" PRId64, e->line,
-             e->metric, named ? " of " : "", named ? s->commands[e->command].name : "",
+    const bool counts_lines = strcmp(e->metric, "command_lines") == 0 && e->label[0] != '\0';
+    snprintf(out, SCENARIO_EXPECT_TEXT_BYTES, "%s%s%s%s%s%s %s %" PRId64, e->metric,
+             named ? " of " : "", named ? s->commands[e->command].name : "",
+             counts_lines ? " with `" : "", counts_lines ? e->label : "", counts_lines ? "`" : "",
              scenario_op_text(e->op), e->value);
 }
 
@@ -345,8 +350,11 @@ static void tell(const struct scenario_run *r, const struct scenario_expect *e,
 {
     char text[SCENARIO_EXPECT_TEXT_BYTES];
     scenario_expect_text(text, &r->s, e);
-    fprintf(r->out, "%6.1f s  %s %s", (double)scenario_now_ms(r) / 1000.0, st->good ? "✓" : "✗",
-            text);
+    scenario_say(r, "%s line %" PRIu32 ": %s",
+                 st->good       ? "✓"
+                 : e->sometimes ? "–"
+                                : "✗",
+                 e->line, text);
     if (st->measured)
         fprintf(r->out, " (is %" PRId64 ")\n", st->value);
     else
@@ -381,7 +389,7 @@ void scenario_expect(struct scenario_run *r, bool end)
         if (!st->begun && scenario_is_open(r, &e->gate))
             begin(r, e, st);
         st->done = !st->begun || settle(r, e, st, now, end);
-        if (st->done && !st->good)
+        if (st->done && !st->good && !e->sometimes)
             simk_mark_failure(0);
         if (st->done)
             tell(r, e, st);

@@ -140,6 +140,7 @@ int testnet_chains_choose(struct testnet *t, const struct node_cli *cli, FILE *e
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
                              "%s holds the second chain of a network\nStart that network", t->dir);
     t->two_chains = count == 2;
+    t->is_audited = o->is_audited;
     return o->behind != NULL ? read_first(t, cli, err, o->behind) : NODE_EXIT_OK;
 }
 
@@ -247,6 +248,8 @@ static int start_second(struct testnet *t, const struct testnet_chain_options *o
         testnet_words_add(&w, "--faults");
     if (o->restarts)
         testnet_words_add(&w, "--restart");
+    if (t->is_audited)
+        testnet_words_add(&w, "--audited");
     if (t->no_wait)
         testnet_words_add(&w, "--no-wait");
     if (t->awaited) /* so that it is awaited too */

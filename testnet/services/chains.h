@@ -22,6 +22,7 @@ struct testnet_chain_options {
     const char *count;                             /* --chains */
     const char *nodes, *profile, *data, *ordering; /* of the second chain */
     const char *behind; /* for that chain itself: the first one's folder */
+    bool is_audited;    /* likewise: the first one is */
     bool restarts;      /* --restart */
 };
 

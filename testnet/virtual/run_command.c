@@ -22,8 +22,9 @@ static const char USAGE[] =
     "  --seed N            1\n"
     "  --keep DIR          save " SIMK_DISK " in this new folder\n" TESTNET_VIRTUAL_USAGE;
 
-static int keep_disk(void *folder, const char *disk, int code)
+static int keep_disk(void *folder, const char *disk, int code, const struct simv_result *run)
 {
+    (void)run;
     return simv_copy(disk, folder) || code != NODE_EXIT_OK ? code : NODE_EXIT_CANT_CREATE;
 }
 

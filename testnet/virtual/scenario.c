@@ -12,7 +12,7 @@
 #include "testnet/network/process.h"
 #include "testnet/runner/scenario_run.h"
 
-#define JUNIT SIMK_DISK "/junit.xml"
+#define REPORT SIMK_DISK "/report.json"
 
 static int refuse(const struct scenario_run *r, const char *what)
 {
@@ -51,20 +51,29 @@ static int keep_network(struct scenario_run *r, const char *network)
     return code;
 }
 
-static int collect(void *ctx, const char *disk, int code)
+static int collect(void *ctx, const char *disk, int code, const struct simv_result *run)
 {
     struct scenario_run *r = ctx;
     char path[NODE_PATH_BYTES];
     int kept = NODE_EXIT_OK;
-    if (r->junit != NULL && access(outside(path, disk, JUNIT), F_OK) == 0 &&
-        scenario_junit_copy(r, path) != 0)
-        kept = node_cli_fail(&r->cli, r->err, NODE_EXIT_CANT_CREATE, "%s: %s", r->junit,
-                             strerror(errno));
     const bool keeps =
         r->keep || r->dir != NULL || (code != NODE_EXIT_OK && r->virtual.stop_at == NULL);
     if (keeps && access(outside(path, disk, TESTNET_VIRTUAL_NETWORK), F_OK) == 0 &&
         keep_network(r, path) != NODE_EXIT_OK)
         kept = NODE_EXIT_CANT_CREATE;
+    /* A run that has stopped early has left no results, but has a digest. */
+    json_t *results = json_load_file(outside(path, disk, REPORT), 0, NULL);
+    results = results != NULL ? results : json_object();
+    char digest[17];
+    (void)snprintf(digest, sizeof digest, "%016" PRIx64, run->digest);
+    if (run->has_run)
+        (void)json_object_update_new(
+            results, json_pack("{s:s,s:f,s:f,s:s*}", "digest", digest, "virtualSeconds",
+                               (double)run->virtual_ns / 1e9, "cpuSeconds",
+                               (double)run->cpu_ns / 1e9, "folder", keeps ? r->net.dir : NULL));
+    if (scenario_results_write(r, results) != NODE_EXIT_OK)
+        kept = NODE_EXIT_CANT_CREATE;
+    json_decref(results);
     return code != NODE_EXIT_OK ? code : kept;
 }
 
@@ -79,8 +88,8 @@ int scenario_simulate(struct scenario_run *r, struct td_bytes text)
                     seed,
                     "--dir",
                     TESTNET_VIRTUAL_NETWORK,
-                    "--junit",
-                    JUNIT,
+                    "--report",
+                    REPORT,
                     r->l1_node != NULL ? "--l1" : NULL,
                     (char *)r->l1_node,
                     NULL};

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/core/assert.h"
@@ -22,6 +23,7 @@
 #define MS_NS INT64_C(1000000)
 #define LIMIT_S (UINT64_C(3) * 3600u)
 #define LIMIT_S_MAX (UINT64_C(366) * 86400u)
+#define DAY_S 86400
 #define SPIN_S 60u
 #define STALL_MS_MAX 60000u
 #define CORES 2u
@@ -58,6 +60,22 @@ static bool read_time(uint64_t *out_ns, const char *text, int64_t unit_ns, uint6
     return good;
 }
 
+/* Reads a time of day as logs and the timeline have it, and returns how long the run has lasted
+ * then. */
+static bool read_time_of_day(int64_t *out_ns, const char *text)
+{
+    struct tm time = {0};
+    const char *seconds = strptime(text, "%H:%M:", &time);
+    char *end = NULL;
+    const double fraction = seconds != NULL ? strtod(seconds, &end) : -1;
+    if (!(fraction >= 0 && fraction < 60) || end == seconds ||
+        (*end != '\0' && strcmp(end, "Z") != 0))
+        return false;
+    const int64_t whole = (time.tm_hour * 60 + time.tm_min) * 60 + DAY_S - SIMK_EPOCH_S % DAY_S;
+    *out_ns = (whole % DAY_S * 1000 + (int64_t)(fraction * 1000 + 0.5)) * MS_NS;
+    return true;
+}
+
 static int read_stop(struct testnet_virtual *v, struct simv_options *o)
 {
     const struct testnet_virtual_flags *f = &v->flags;
@@ -65,9 +83,9 @@ static int read_stop(struct testnet_virtual *v, struct simv_options *o)
     o->stops = f->stop_at != NULL || f->stop_in != NULL;
     o->stop_process = f->stop_in != NULL ? f->stop_in : "";
     if (f->stop_at != NULL && !node_cli_number(&o->stop_call, f->stop_at, 1, UINT64_MAX) &&
-        (!td_duration_parse(&ns, f->stop_at) || ns <= 0))
+        (!(read_time_of_day(&ns, f->stop_at) || td_duration_parse(&ns, f->stop_at)) || ns <= 0))
         return FAIL(v, NODE_EXIT_USAGE,
-                    "--stop-at: a call's number from 1, or a time such as 41.5s");
+                    "--stop-at: a call's number from 1, or a time such as 08:00:41.5 or 41.5s");
     o->stop_ns = (uint64_t)ns;
     return NODE_EXIT_OK;
 }

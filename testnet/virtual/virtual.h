@@ -34,7 +34,8 @@ struct testnet_virtual_flags {
     "  --copy DIR          a writable copy takes its place; all else is read-only\n"               \
     "  --env A,B=VALUE     further variables to pass or set\n"                                     \
     "  --trace FILE        list every system call; `tandem sim diff` compares two lists\n"         \
-    "  --stop-at CALL|TIME start gdb at that call's number, or at a virtual time such as 41.5s\n"  \
+    "  --stop-at CALL|TIME start gdb at that call's number, or at a time of the logs: "            \
+    "08:00:41.5\n"                                                                                 \
     "  --stop-in NAME      and only in a process with this in its name, such as 'start n2'\n"      \
     "  --fingerprint F     warn if F, from an earlier run's first line, is not this run's"
 
@@ -50,7 +51,8 @@ struct testnet_virtual {
     /* The command that repeats the run, without the flags above and the seed: words before them,
      * and words behind them.  Each list ends with NULL. */
     const char *const *before, *const *behind;
-    int (*collect)(void *ctx, const char *disk, int code); /* as in struct simv_options */
+    int (*collect)(void *ctx, const char *disk, int code,
+                   const struct simv_result *run); /* as in struct simv_options */
     void *ctx;
     struct simv_result result; /* is filled */
 };

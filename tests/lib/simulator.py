@@ -1,5 +1,6 @@
 """Runs programs and scenarios in the simulator of whole processes."""
 import functools
+import json
 import os
 import re
 import sys
@@ -38,3 +39,16 @@ def digest(done: Result) -> str:
 def failed_checks(done: Result) -> dict[str, str]:
     """By name, what each check of a scenario that has failed says."""
     return {name.strip(): text for name, text in re.findall(r"^  ✗ (.{15}) (.*)", done.stdout, re.M)}
+
+
+def table(header, **keys) -> str:
+    """Of a scenario. A key that is a word of Python's ends in an underscore."""
+    return f"[[{header}]]\n" + "".join(f"{key.rstrip('_')} = {json.dumps(value)}\n" for key, value in keys.items())
+
+
+def fault(kind, **keys) -> str:
+    return table("fault", kind=kind, **keys)
+
+
+def command(name, script, **keys) -> str:
+    return table("command", name=name, run=script, **keys)

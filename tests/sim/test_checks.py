@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """Each check of a scenario fails under a planted fault, and a failure shrinks. Usage: test_checks.py TANDEM"""
-import json
 import os
 import pathlib
 import re
@@ -11,7 +10,7 @@ import unittest
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.hints import blocks
 from tests.lib.paths import ROOT, scratch
-from tests.lib.simulator import digest, failed_checks, obstacle
+from tests.lib.simulator import command, digest, failed_checks, fault, obstacle, table
 from tools.lib.process import run
 
 TANDEM = pathlib.Path(sys.argv.pop()).resolve()
@@ -22,14 +21,6 @@ PAIR = '[network]\nnodes = 2\ninterval = "2s"\n'
 ROLLUP = '[network]\nprover = "mock"\nprofile = "single"\nfollowers = 1\n'
 PAYS = '[[user]]\ndoes = "pay"\nfor = "4s"\nnodes = "n0"\n'
 ANYTHING = '[[expect]]\nmetric = "running"\nop = ">="\nvalue = 0\n'
-
-
-def table(header, **keys):
-    return f"[[{header}]]\n" + "".join(f"{key.rstrip('_')} = {json.dumps(value)}\n" for key, value in keys.items())
-
-
-def fault(kind, **keys):
-    return table("fault", kind=kind, **keys)
 
 
 def forgets(file, nodes="n0,n1,n2,n3"):
@@ -115,6 +106,20 @@ class Planted(unittest.TestCase):
                  "--sender $TANDEM_TESTNET/users/0/key --to 0x05e4000000000000000000000000000000000000")
         self.trips({"money"}, ROLLUP + table("user", does="withdraw", for_="1s")
                    + table("command", name="again", run=again))
+        self.assertIn("the bridge holds too much", self.said["money"])
+
+    def test_others_may_use_the_bridge_and_leave_a_withdrawal_unclaimed(self):
+        both = ("set -e; cd; (umask 077; echo $PRIVATE_KEY >key); for way in deposit withdraw; do "
+                "tandem bridge $way 3ether --no-wait --home . --sender key --rpc $RPC_URL --l1 $L1_RPC_URL; done")
+        self.file.write_text(ROLLUP + "deposits = true\n" + PAYS + command("others", both))
+        self.assertIn("the bridge holds the difference, with what others may still claim",
+                      run(TANDEM, "testnet", "run", self.file, "--virtual", "--seed", 1, env={"TMPDIR": self.dir}).stdout)
+
+    def test_the_second_chain_has_the_same_checks(self):
+        lines = "printf 'vote 1 a\\nvote 1 b\\nunstored block\\n' >>$TANDEM_TESTNET/chain2/n0/fault/signed"
+        self.trips({"no double vote", "durability", "processes"}, ROLLUP + 'chains = 2\nsecond_profile = "single"\n'
+                   + "restart = true\n" + command("plant", f"{lines}; pkill -SEGV -f 'tandem start .*chain2/n0$'"))
+        self.assertTrue(all(text.startswith("chain 2: ") for text in self.said.values()), self.said)
 
     def test_a_network_that_serves_nobody(self):
         node = table("node", nodes="n0", program=str(ROOT / "tests/sim/lying_node.py"))
@@ -166,8 +171,8 @@ class Guide(unittest.TestCase):
         self.assertEqual(len(fingerprints), 2)
 
     def test_a_failure_opens_in_gdb_and_shrinks(self):
-        command = re.search(r"^  (tandem .*)", self.type("Read a failure", 1, code=1).stdout, re.M)[1]
-        self.assertIn(" in scenario_check ", self.shell(command, input="kill\nquit\n", code=None).stdout)
+        line = re.search(r"^  (tandem .*)", self.type("Read a failure", 1, code=1).stdout, re.M)[1]
+        self.assertIn(" in scenario_check ", self.shell(line, input="kill\nquit\n", code=None).stdout)
         self.type("Shrink it", code=1)
         left = tomllib.loads((self.dir / "shrunk.toml").read_text())
         self.assertEqual([one["kind"] for one in left["fault"]], ["io", "power"])

@@ -1,7 +1,7 @@
 test('testnet-network',
   executable('test_testnet_network', 'test_network.c', dependencies: [testnet, criterion]),
   suite: ['unit', 'testnet'], timeout: 60, env: test_env)
-foreach unit : ['fault', 'gateway']
+foreach unit : ['fault', 'gateway', 'swarm']
   test('testnet-' + unit,
     executable('test_testnet_' + unit, 'test_' + unit + '.c', dependencies: [testnet, criterion]),
     suite: ['unit', 'testnet'], timeout: 60, env: test_env)

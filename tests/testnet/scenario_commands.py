@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """A scenario's own commands, on networks of one validator. Usage: scenario_commands.py TANDEM"""
-import json
 import pathlib
 import re
 import signal
@@ -10,6 +9,7 @@ import xml.etree.ElementTree
 
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT, scratch
+from tests.lib.simulator import command, table
 from tools.lib import ports
 from tools.lib.process import Process, is_alive, run
 from tools.lib.waiting import until
@@ -35,14 +35,6 @@ DAEMON = "(setsid sh -c '{}echo $$ > {}; exec sleep 600' &); until [ -s {} ]; do
 
 def daemon(file, stubborn=False):
     return DAEMON.format('trap "" TERM; ' * stubborn, file, file)
-
-
-def table(kind, **keys):
-    return f"[[{kind}]]\n" + "".join(f"{key.rstrip('_')} = {json.dumps(value)}\n" for key, value in keys.items())
-
-
-def command(name, script, **keys):
-    return table("command", name=name, run=script, **keys)
 
 
 def equals(name, metric, value, **keys):

@@ -12,10 +12,12 @@
 #define SIMK_PRCTL 0x54444D53
 #define SIMK_FILE_BYTES 64u
 #define SIMK_NAME_BYTES 48u
+/* The wall clock at the beginning of a run: 2027-01-15 08:00:00 UTC. */
+#define SIMK_EPOCH_S 1800000000
 /* Where the simulated processes see their disk. */
 #define SIMK_DISK "/sim"
 
-enum simk_request { SIMK_IS_INSIDE, SIMK_BEGIN, SIMK_READ, SIMK_END, SIMK_MARK };
+enum simk_request { SIMK_IS_INSIDE, SIMK_BEGIN, SIMK_READ, SIMK_END, SIMK_MARK, SIMK_JOIN };
 
 enum simk_fault_kind {
     SIMK_POWER,   /* kills the machine's processes, and loses some of what they have not synced */
@@ -79,4 +81,11 @@ static inline int simk_control(enum simk_request request, struct simk_fault *fau
 static inline void simk_mark_failure(int pid)
 {
     (void)prctl(SIMK_PRCTL, SIMK_MARK, (long)pid, 0, 0);
+}
+
+/* Makes this process and its children, whatever their homes, a machine that a file of the disk
+ * stands for. */
+static inline void simk_join_machine(const char *path)
+{
+    (void)simk_control(SIMK_JOIN, &(struct simk_fault){.home = path});
 }

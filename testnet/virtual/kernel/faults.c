@@ -192,6 +192,11 @@ long simk_control_call(struct simk_call *c)
     const uint32_t machine = SYS(stat, fault->home, &about) == 0 ? simk_inode_of(&about) : 0;
     if (machine == 0)
         return -ENOENT;
+    if (request == SIMK_JOIN) {
+        simk_process()->machine = machine;
+        simk_process()->keeps_machine = true;
+        return 0;
+    }
     if (request == SIMK_BEGIN)
         return begin(c, machine, fault);
     struct simk_active_fault *f = find(machine, fault->id);

@@ -82,6 +82,7 @@ static uint32_t add_process(void)
     *child =
         (struct simk_process){.parent = parent->pid,
                               .machine = parent->machine,
+                              .keeps_machine = parent->keeps_machine,
                               .streams = {simk_mix(seed, 1), simk_mix(seed, 2), simk_mix(seed, 3)}};
     memcpy(child->name, parent->name, sizeof child->name);
     return process;

@@ -94,7 +94,7 @@ void simk_program_begins(int argc, char **argv)
     for (int i = 0; i < argc && i < NAME_WORDS && (i == 0 || argv[i][0] != '-'); i++)
         add_word(p->name, argv[i]);
     if (home != NULL && SYS(stat, home, &about) == 0) {
-        p->machine = simk_inode_of(&about);
+        p->machine = p->keeps_machine ? p->machine : simk_inode_of(&about);
         add_word(p->name, home);
     }
     seed_streams(p, argc, argv);

@@ -19,9 +19,9 @@
 #define SIMK_NEVER UINT64_MAX
 #define SIMK_MS UINT64_C(1000000)
 #define SIMK_SECOND UINT64_C(1000000000)
-/* The two clocks at the beginning of a run; the second is 2027-01-15 08:00:00 UTC. */
+/* The two clocks at the beginning of a run. */
 #define SIMK_BOOT_NS (1000u * SIMK_SECOND)
-#define SIMK_WALL_NS (1800000000u * SIMK_SECOND)
+#define SIMK_WALL_NS (SIMK_EPOCH_S * SIMK_SECOND)
 
 /* Open in every process, and below the usual limit of 1,024 descriptors. */
 enum { SIMK_READY_FD = 1000, SIMK_STATE_FD = 1001 };
@@ -90,6 +90,7 @@ struct simk_process {
     int parent, death_signal;
     bool stopped, is_subreaper;
     uint32_t machine;                     /* the inode of its home; 0: none */
+    bool keeps_machine;                   /* whatever home a later program has */
     uint64_t alarm_ns, alarm_interval_ns; /* 0: none */
     uint64_t last_call;
     struct simk_streams streams;

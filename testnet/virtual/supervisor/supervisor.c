@@ -226,7 +226,7 @@ static int finish(struct supervisor *s, int code)
                              .cpu_ns = used_ns(RUSAGE_SELF) + used_ns(RUSAGE_CHILDREN),
                              .failure_call = simk->failure_call};
     if (o->collect != NULL)
-        code = o->collect(o->ctx, SIMV_DISK, code);
+        code = o->collect(o->ctx, SIMV_DISK, code, &s->shared->result);
     (void)fflush(NULL);
     return code;
 }

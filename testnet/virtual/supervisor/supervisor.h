@@ -17,6 +17,12 @@
 /* Four groups of four hex digits, with dashes between them. */
 #define SIMV_FINGERPRINT_BYTES 20u
 
+struct simv_result {
+    bool has_run; /* the members below are set */
+    uint64_t digest, calls, virtual_ns, cpu_ns;
+    uint64_t failure_call; /* as control.h marks it; 0: none is */
+};
+
 struct simv_options {
     uint64_t seed;
     uint64_t limit_ns; /* of virtual time */
@@ -39,14 +45,8 @@ struct simv_options {
     /* If set, it is called when all processes have ended, in a child process that can write to the
      * host, with the path of the simulated disk and the run's exit code.  It returns the exit code.
      */
-    int (*collect)(void *ctx, const char *disk, int code);
+    int (*collect)(void *ctx, const char *disk, int code, const struct simv_result *run);
     void *ctx;
-};
-
-struct simv_result {
-    bool has_run; /* the members below are set */
-    uint64_t digest, calls, virtual_ns, cpu_ns;
-    uint64_t failure_call; /* as control.h marks it; 0: none is */
 };
 
 /* Runs the program, whose output goes to descriptors 1 and 2, and returns its exit code, or 128

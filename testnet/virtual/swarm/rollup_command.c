@@ -1,106 +1,60 @@
 /* `tandem sim rollup`. */
-#define _GNU_SOURCE /* MAP_ANONYMOUS */
+#define _XOPEN_SOURCE 700
 #include <errno.h>
 #include <inttypes.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/core/assert.h"
-#include "base/host/folder.h"
 #include "base/host/list.h"
 #include "common/exit_codes.h"
 #include "home/argument.h"
+#include "testnet/network/process.h"
 #include "testnet/virtual/swarm/hunt.h"
-#include "testnet/virtual/virtual.h"
 
 #define FAULTS 12u
 #define SECONDS 90u
 #define SECONDS_MIN 10u
 #define SECONDS_MAX 3000u
+#define TEAM_SECONDS_MIN 30u /* in which each kind of fault has room */
+/* More would be active at once than a network keeps. */
+#define FAULTS_A_SECOND 3u
 #define SWARM_MAX 1000000u
-#define JOBS_MAX 256u
-#define REPLAY_EVERY 10u
 
-#define FAIL(s, ...) node_cli_fail(&(s)->cli, (s)->err, __VA_ARGS__)
+#define FAIL(c, ...) node_cli_fail(&(c)->cli, (c)->swarm.err, __VA_ARGS__)
 
 static const char USAGE[] =
-    "usage: tandem sim rollup [--seed N] [--swarm K] [-j J] [OPTION]…\n\n"
+    "usage: tandem sim rollup [--with FILE] [--seed N] [--swarm K] [-j J] [OPTION]…\n\n"
     "Simulates a whole rollup for each seed: validators, L1, settlement, a filler and users, "
     "under\n"
-    "faults.  It checks safety, liveness, receipts and money, and shrinks the first failure to a "
-    "short\n"
-    "scenario file.  Every tenth seed runs twice, and must give the same digest.\n\n"
+    "faults.  It checks safety, liveness, receipts and money, says what the seeds have covered, "
+    "and\nshrinks the first failure to a short scenario file.  Every tenth seed runs twice, and "
+    "must give\nthe same digest.\n\n"
+    "  --with FILE     add your set-up, clients and checks, as a scenario has them, to each seed\n"
     "  --seed N        the first; 1\n"
     "  --swarm K       so many seeds; 1\n"
     "  -j J            at a time, each on one core; 1\n"
-    "  --modes LIST    which the seeds take in turn: " HUNT_MODE_NAMES "\n"
+    "  --modes LIST    which the seeds take in turn: plain single validium volition encrypted\n"
+    "                  chains log prune join activation standby old\n"
     "  --old PROGRAM   another release's tandem, for the mode old, which is left out without it\n"
-    "  --faults N      of each seed; 12\n"
-    "  --for TIME      in which they strike and the users act; 90s\n"
+    "  --faults N      of each seed; 12 in 90s\n"
+    "  --for TIME      in which they strike and the users act; 90s, or less for short clients\n"
+    "  --corpus DIR    keeps the seeds that reached something new, for later runs to vary\n"
+    "  --no-search     only seeds in a row; else half of those after the 20th vary earlier ones\n"
+    "  --junit OUT     the results for a CI system\n"
     "  --dir DIR       gets a folder for each seed that fails; tandem-rollup\n"
     "  --no-shrink     only list the seeds that fail\n"
-    "  --print         print the first seed's scenario, and run nothing";
+    "  --print         print the first seed's scenario, and run no seed";
 
-/* What a worker tells of its seed. */
-struct verdict {
-    pid_t worker; /* 0: the slot is free */
-    uint64_t seed;
-    int code;
-    bool differs, has_run;
-    double virtual_s, cpu_s;
-};
-
-struct swarm {
+struct command {
     struct node_cli cli;
-    FILE *out, *err;
-    const char *seed_text, *count_text, *jobs_text, *modes_text, *faults_text, *seconds_text,
-        *old_text, *dir;
-    bool keeps_whole, prints;
-    uint64_t first, count, jobs;
-    struct hunt_recipe recipe;
-    enum hunt_mode modes[HUNT_MODES];
-    uint32_t mode_count;
-    char old[NODE_PATH_BYTES];
-
-    struct verdict *slots; /* [jobs], shared with the workers */
-    uint64_t passed, failed, first_failure;
-    bool has_failure_to_shrink;
-    int refusal; /* the exit code of a seed that could not run at all; 0: none */
-    double virtual_s, cpu_s, least_s;
+    struct hunt_swarm swarm;
+    struct hunt_team team;
+    const char *seed, *count, *jobs, *modes, *faults, *seconds, *old, *with;
+    bool keeps_whole, keeps_order, prints;
+    char old_path[NODE_PATH_BYTES];
 };
-
-/* ---- options */
-
-static bool add_mode(struct swarm *s, const char *name)
-{
-    for (uint32_t mode = 0; mode < HUNT_MODES && s->mode_count < HUNT_MODES; mode++) {
-        if (strcmp(name, hunt_mode_name((enum hunt_mode)mode)) != 0 ||
-            (mode == HUNT_OLD && s->old_text == NULL))
-            continue;
-        s->modes[s->mode_count++] = (enum hunt_mode)mode;
-        return true;
-    }
-    return false;
-}
-
-static int read_modes(struct swarm *s)
-{
-    char name[16];
-    const char *rest = s->modes_text != NULL ? s->modes_text : HUNT_MODE_NAMES;
-    if (s->old_text != NULL && (realpath(s->old_text, s->old) == NULL || access(s->old, X_OK) != 0))
-        return FAIL(s, NODE_EXIT_NO_INPUT, "--old: %s: %s", s->old_text, strerror(errno));
-    s->recipe.old = s->old;
-    bool good = true;
-    while (td_list_next(name, sizeof name, &rest, TD_LIST_WORDS))
-        good = (add_mode(s, name) || s->modes_text == NULL) && good;
-    return good && s->mode_count > 0
-               ? NODE_EXIT_OK
-               : FAIL(s, NODE_EXIT_USAGE, "--modes: some of " HUNT_MODE_NAMES "; old needs --old");
-}
 
 static bool read_number(uint64_t *out, const char *text, uint64_t initial, uint64_t least,
                         uint64_t most)
@@ -109,203 +63,160 @@ static bool read_number(uint64_t *out, const char *text, uint64_t initial, uint6
     return text == NULL || node_cli_number(out, text, least, most);
 }
 
-static int read_options(struct swarm *s)
+static int read_numbers(struct command *c)
 {
-    uint64_t faults, seconds = SECONDS;
-    if (!read_number(&s->first, s->seed_text, 1, 0, INT64_MAX - SWARM_MAX))
-        return FAIL(s, NODE_EXIT_USAGE, "--seed: 0 to %" PRId64, INT64_MAX - SWARM_MAX);
-    if (!read_number(&s->count, s->count_text, 1, 1, SWARM_MAX))
-        return FAIL(s, NODE_EXIT_USAGE, "--swarm: 1 to %u", SWARM_MAX);
-    if (!read_number(&s->jobs, s->jobs_text, 1, 1, JOBS_MAX))
-        return FAIL(s, NODE_EXIT_USAGE, "-j: 1 to %u", JOBS_MAX);
-    if (!read_number(&faults, s->faults_text, FAULTS, 0, HUNT_FAULTS_MAX))
-        return FAIL(s, NODE_EXIT_USAGE, "--faults: 0 to %u", HUNT_FAULTS_MAX);
-    if (s->seconds_text != NULL &&
-        !node_cli_duration(&seconds, s->seconds_text, NODE_CLI_SECOND_NS, SECONDS_MIN, SECONDS_MAX))
-        return FAIL(s, NODE_EXIT_USAGE, "--for: %u to %u seconds", SECONDS_MIN, SECONDS_MAX);
+    struct hunt_swarm *s = &c->swarm;
+    uint64_t jobs, faults, seconds = SECONDS;
+    if (!read_number(&s->first, c->seed, 1, 0, INT64_MAX - SWARM_MAX))
+        return FAIL(c, NODE_EXIT_USAGE, "--seed: 0 to %" PRId64, INT64_MAX - SWARM_MAX);
+    if (!read_number(&s->count, c->count, 1, 1, SWARM_MAX))
+        return FAIL(c, NODE_EXIT_USAGE, "--swarm: 1 to %u", SWARM_MAX);
+    if (!read_number(&jobs, c->jobs, 1, 1, HUNT_JOBS_MAX))
+        return FAIL(c, NODE_EXIT_USAGE, "-j: 1 to %u", HUNT_JOBS_MAX);
+    if (c->seconds != NULL &&
+        !node_cli_duration(&seconds, c->seconds, NODE_CLI_SECOND_NS, SECONDS_MIN, SECONDS_MAX))
+        return FAIL(c, NODE_EXIT_USAGE, "--for: %u to %u seconds", SECONDS_MIN, SECONDS_MAX);
+    if (!read_number(&faults, c->faults, FAULTS, 0, HUNT_FAULTS_MAX) ||
+        faults > FAULTS_A_SECOND * seconds)
+        return FAIL(c, NODE_EXIT_USAGE,
+                    "--faults: 0 to %u, and at most %u for each second of --for", HUNT_FAULTS_MAX,
+                    FAULTS_A_SECOND);
+    if (c->keeps_order && s->corpus != NULL)
+        return FAIL(c, NODE_EXIT_USAGE, "--corpus is for the search, which --no-search turns off");
+    s->jobs = (uint32_t)jobs;
     s->recipe.faults = (uint32_t)faults;
     s->recipe.seconds = (uint32_t)seconds;
-    return read_modes(s);
+    return NODE_EXIT_OK;
 }
 
-/* ---- one seed */
-
-static struct hunt_recipe recipe_of(const struct swarm *s, uint64_t seed)
+/* Returns NULL, or why the team's file cannot be part of such a network. */
+static const char *misfit(const struct command *c, enum hunt_mode mode, struct node_toml_error *why)
 {
-    struct hunt_recipe recipe = s->recipe;
-    recipe.seed = seed;
-    recipe.mode = s->modes[seed % s->mode_count];
-    return recipe;
+    struct hunt_recipe recipe = c->swarm.recipe;
+    recipe.mode = mode;
+    recipe.faults = 0;
+    if (!hunt_mode_takes(mode, c->team.validators))
+        return "it has another number of validators";
+    return hunt_recipe_fits(&recipe, why) ? NULL : why->text;
 }
 
-static void folder_of(char out[NODE_PATH_BYTES], const struct swarm *s, uint64_t seed)
+static int add_mode(struct command *c, const char *name)
 {
-    (void)snprintf(out, NODE_PATH_BYTES, "%.3900s/seed-%" PRIu64, s->dir, seed);
-}
-
-/* Two more runs, with the lists of their calls. */
-static void show_difference(struct swarm *s, const char *folder, const char *file, uint64_t seed)
-{
-    char traces[2][NODE_PATH_BYTES], log[NODE_PATH_BYTES], flag[NODE_PATH_BYTES + 16u];
-    struct hunt_outcome outcome;
-    for (size_t i = 0; i < 2; i++) {
-        (void)snprintf(flag, sizeof flag, "--trace=%s",
-                       hunt_path(traces[i], folder, i == 0 ? "a.trace" : "b.trace"));
-        (void)hunt_try(&outcome, file, seed, hunt_path(log, folder, "traced.log"), flag);
-    }
-    (void)testnet_sim_diff(s->out, s->err, 3, (char *[]){"diff", traces[0], traces[1], NULL});
-}
-
-static bool write_scenario(const char *file, const struct hunt_recipe *recipe)
-{
-    FILE *out = fopen(file, "we");
-    if (out != NULL)
-        hunt_generate(out, recipe);
-    return out != NULL && fclose(out) == 0;
-}
-
-static void judge(struct swarm *s, struct verdict *v)
-{
-    const struct hunt_recipe recipe = recipe_of(s, v->seed);
-    char folder[NODE_PATH_BYTES], file[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
-    struct hunt_outcome first, second;
-    folder_of(folder, s, v->seed);
-    (void)td_folder_remove(folder);
-    const bool replays = (v->seed - s->first) % REPLAY_EVERY == REPLAY_EVERY - 1u;
-    if (td_folder_make(folder, NULL) != 0 ||
-        !write_scenario(hunt_path(file, folder, "scenario.toml"), &recipe) ||
-        !hunt_try(&first, file, v->seed, hunt_path(log, folder, "scenario.log"), NULL) ||
-        (replays &&
-         !hunt_try(&second, file, v->seed, hunt_path(log, folder, "replay.log"), NULL))) {
-        v->code = FAIL(s, NODE_EXIT_CANT_CREATE, "%s: %s", folder, strerror(errno));
-        return;
-    }
-    v->code = first.code;
-    v->has_run = first.digest != 0;
-    v->differs = replays && first.digest != second.digest;
-    v->virtual_s = first.virtual_s;
-    v->cpu_s = first.cpu_s;
-    if (!v->has_run)
-        (void)FAIL(s, v->code, "seed %" PRIu64 " cannot run: %s", v->seed, first.detail);
+    struct hunt_swarm *s = &c->swarm;
+    struct node_toml_error why;
+    enum hunt_mode mode = HUNT_PLAIN;
+    while (mode < HUNT_MODES && strcmp(name, hunt_mode_name(mode)) != 0)
+        mode++;
+    if (mode == HUNT_MODES || s->mode_count == HUNT_MODES || (mode == HUNT_OLD && c->old == NULL))
+        return c->modes == NULL ? NODE_EXIT_OK
+                                : FAIL(c, NODE_EXIT_USAGE,
+                                       "--modes: some of " HUNT_MODE_NAMES "; old needs --old");
+    const char *reason = misfit(c, mode, &why);
+    if (reason == NULL)
+        s->modes[s->mode_count++] = mode;
+    else if (c->modes == NULL)
+        node_cli_warn(&c->cli, s->err, "%s does not fit the mode %s, which is left out: %s",
+                      c->with, name, reason);
     else
-        fprintf(s->out,
-                "seed %" PRIu64 ", %s: %s%s%s%s (%.0f virtual s, digest %016" PRIx64 "%s)\n",
-                v->seed, hunt_mode_name(recipe.mode), first.code == 0 ? "ok" : "FAILED in ",
-                first.failures[0], first.code == 0 ? "" : ": ", first.code == 0 ? "" : first.detail,
-                first.virtual_s, first.digest,
-                v->differs ? ", but ANOTHER in a second run"
-                : replays  ? ", twice"
-                           : "");
-    if (v->differs)
-        show_difference(s, folder, file, v->seed);
-    else if (first.code == 0 || !v->has_run)
-        (void)td_folder_remove(folder);
+        return FAIL(c, NODE_EXIT_CONFIG, "%s does not fit the mode %s: %s", c->with, name, reason);
+    return NODE_EXIT_OK;
 }
 
-/* ---- all seeds */
-
-static void start_worker(struct swarm *s, struct verdict *v, uint64_t seed)
+static int read_modes(struct command *c)
 {
-    *v = (struct verdict){.seed = seed, .code = NODE_EXIT_INTERNAL};
-    (void)fflush(NULL);
-    const pid_t worker = fork();
-    if (worker == 0) {
-        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-        judge(s, v);
-        (void)fflush(NULL);
-        _exit(0);
+    char name[16] = "";
+    const char *rest = c->modes != NULL ? c->modes : HUNT_MODE_NAMES;
+    if (c->old != NULL && (realpath(c->old, c->old_path) == NULL || access(c->old_path, X_OK) != 0))
+        return FAIL(c, NODE_EXIT_NO_INPUT, "--old: %s: %s", c->old, strerror(errno));
+    int code;
+    (void)td_list_next(name, sizeof name, &rest, TD_LIST_WORDS); /* no name is a wrong one */
+    do
+        code = add_mode(c, name);
+    while (code == NODE_EXIT_OK && td_list_next(name, sizeof name, &rest, TD_LIST_WORDS));
+    return code;
+}
+
+/* The faults are to strike while the team's commands run, and as densely as ever.  Any seed is to
+ * stand for the same scenario in any swarm, so this run is always the same. */
+static int rehearse(struct command *c)
+{
+    struct hunt_swarm *s = &c->swarm;
+    struct hunt_recipe *recipe = &s->recipe;
+    char folder[NODE_PATH_BYTES];
+    const struct hunt_recipe calm = {.seed = 1,
+                                     .seconds =
+                                         c->seconds != NULL ? recipe->seconds : TEAM_SECONDS_MIN,
+                                     .old = "",
+                                     .team = &c->team};
+    const int code =
+        hunt_team_rehearse(&recipe->team_seconds, &calm, &c->cli, c->prints ? s->err : s->out,
+                           s->err, hunt_path(folder, s->dir, "no-faults"), s->jobs);
+    (void)rmdir(s->dir);
+    const uint32_t least = c->faults != NULL && recipe->faults / FAULTS_A_SECOND >= TEAM_SECONDS_MIN
+                               ? SECONDS
+                               : TEAM_SECONDS_MIN;
+    if (c->seconds == NULL && recipe->team_seconds > 0 && recipe->team_seconds < SECONDS)
+        recipe->seconds = recipe->team_seconds > least ? recipe->team_seconds : least;
+    if (c->faults == NULL && recipe->seconds < SECONDS)
+        recipe->faults = (FAULTS * recipe->seconds + SECONDS - 1u) / SECONDS;
+    return code;
+}
+
+static int run(struct command *c)
+{
+    struct hunt_swarm *s = &c->swarm;
+    s->shrinks = !c->keeps_whole;
+    s->recipe.old = c->old_path;
+    int code = read_numbers(c);
+    s->searches = !c->keeps_order && s->recipe.faults > 0;
+    if (code == NODE_EXIT_OK && c->with != NULL) {
+        code = hunt_team_read(&c->team, &c->cli, s->err, c->with);
+        s->recipe.team = &c->team;
     }
-    if (worker < 0)
-        s->refusal = FAIL(s, NODE_EXIT_IO, "fork: %s", strerror(errno));
-    v->worker = worker > 0 ? worker : 0;
-}
-
-static void count_verdict(struct swarm *s, struct verdict *v)
-{
-    v->worker = 0;
-    if (!v->has_run) {
-        s->refusal = v->code != 0 ? v->code : NODE_EXIT_INTERNAL;
-        return;
-    }
-    s->least_s =
-        s->passed + s->failed == 0 || v->virtual_s < s->least_s ? v->virtual_s : s->least_s;
-    s->passed += v->code == 0 && !v->differs;
-    s->failed += v->code != 0 || v->differs;
-    s->virtual_s += v->virtual_s;
-    s->cpu_s += v->cpu_s;
-    if (v->code != 0 && (!s->has_failure_to_shrink || v->seed < s->first_failure))
-        s->first_failure = v->seed;
-    s->has_failure_to_shrink |= v->code != 0;
-}
-
-static void run_seeds(struct swarm *s)
-{
-    uint64_t started = 0;
-    for (pid_t ended = 0; ended >= 0; ended = wait(NULL)) {
-        for (struct verdict *v = s->slots; v < s->slots + s->jobs; v++) {
-            if (v->worker != 0 && v->worker == ended)
-                count_verdict(s, v);
-            if (v->worker == 0 && started < s->count && s->refusal == 0)
-                start_worker(s, v, s->first + started++);
-        }
-    }
-}
-
-static int hunt(struct swarm *s)
-{
-    char folder[NODE_PATH_BYTES], file[NODE_PATH_BYTES];
-    s->slots = mmap(NULL, s->jobs * sizeof *s->slots, PROT_READ | PROT_WRITE,
-                    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    TD_ASSERT(s->slots != MAP_FAILED);
-    run_seeds(s);
-    (void)munmap(s->slots, s->jobs * sizeof *s->slots);
-    (void)rmdir(s->dir); /* unless a seed has failed */
-    if (s->refusal != 0)
-        return s->refusal;
-    folder_of(folder, s, s->first_failure);
-    if (s->has_failure_to_shrink && !s->keeps_whole)
-        (void)hunt_shrink(&s->cli, s->out, s->err, hunt_path(file, folder, "scenario.toml"),
-                          s->first_failure, folder);
-    fprintf(
-        s->out,
-        "\n%.0f virtual seconds, at least %.0f for a seed, and %.1f for each second of CPU time\n",
-        s->virtual_s, s->least_s, s->virtual_s / s->cpu_s);
-    if (s->failed > 0)
-        fprintf(s->out, "the seeds that failed have their scenarios and logs in %s\n", s->dir);
-    fprintf(s->out, "%" PRIu64 " passed, %" PRIu64 " failed, 0 skipped\n", s->passed, s->failed);
-    return s->failed == 0 ? NODE_EXIT_OK : NODE_EXIT_CHECK_FAILED;
+    if (code == NODE_EXIT_OK)
+        code = read_modes(c);
+    if (code == NODE_EXIT_OK && !c->prints && !testnet_has_byz())
+        code = FAIL(c, NODE_EXIT_NO_INPUT,
+                    "no `tandem-byz` beside this program\n`make programs` builds it, and `make "
+                    "install` installs both");
+    if (code == NODE_EXIT_OK && c->with != NULL)
+        code = rehearse(c);
+    if (code != NODE_EXIT_OK || !c->prints)
+        return code == NODE_EXIT_OK ? hunt_swarm_run(s) : code;
+    const struct hunt_recipe recipe = hunt_recipe_of(s, s->first);
+    char *text = hunt_generate(&recipe);
+    fputs(text, s->out);
+    free(text);
+    return NODE_EXIT_OK;
 }
 
 int testnet_sim_rollup(FILE *out, FILE *err, int argc, char **argv)
 {
-    struct swarm *s = calloc(1, sizeof *s);
-    TD_ASSERT(s != NULL);
-    const struct node_cli_flag flags[] = {{.name = "--seed", .value = &s->seed_text},
-                                          {.name = "--swarm", .value = &s->count_text},
-                                          {.name = "-j", .value = &s->jobs_text},
-                                          {.name = "--modes", .value = &s->modes_text},
-                                          {.name = "--old", .value = &s->old_text},
-                                          {.name = "--faults", .value = &s->faults_text},
-                                          {.name = "--for", .value = &s->seconds_text},
-                                          {.name = "--dir", .value = &s->dir},
-                                          {.name = "--no-shrink", .seen = &s->keeps_whole},
-                                          {.name = "--print", .seen = &s->prints}};
+    struct command *c = calloc(1, sizeof *c);
+    TD_ASSERT(c != NULL);
+    const struct node_cli_flag flags[] = {{.name = "--with", .value = &c->with},
+                                          {.name = "--seed", .value = &c->seed},
+                                          {.name = "--swarm", .value = &c->count},
+                                          {.name = "-j", .value = &c->jobs},
+                                          {.name = "--modes", .value = &c->modes},
+                                          {.name = "--old", .value = &c->old},
+                                          {.name = "--faults", .value = &c->faults},
+                                          {.name = "--for", .value = &c->seconds},
+                                          {.name = "--corpus", .value = &c->swarm.corpus},
+                                          {.name = "--no-search", .seen = &c->keeps_order},
+                                          {.name = "--junit", .value = &c->swarm.junit},
+                                          {.name = "--dir", .value = &c->swarm.dir},
+                                          {.name = "--no-shrink", .seen = &c->keeps_whole},
+                                          {.name = "--print", .seen = &c->prints}};
     const struct node_cli_spec spec = {.command = "sim rollup",
                                        .usage = USAGE,
                                        .flags = flags,
                                        .flag_count = sizeof flags / sizeof flags[0]};
-    s->out = out;
-    s->err = err;
-    s->dir = "tandem-rollup";
-    int code = node_cli_parse(&s->cli, &spec, out, err, argc, argv);
-    if (code == NODE_EXIT_OK && !s->cli.help)
-        code = read_options(s);
-    if (code == NODE_EXIT_OK && !s->cli.help && s->prints) {
-        const struct hunt_recipe recipe = recipe_of(s, s->first);
-        hunt_generate(out, &recipe);
-    } else if (code == NODE_EXIT_OK && !s->cli.help) {
-        code = hunt(s);
-    }
-    free(s);
+    c->swarm = (struct hunt_swarm){.cli = &c->cli, .out = out, .err = err, .dir = "tandem-rollup"};
+    int code = node_cli_parse(&c->cli, &spec, out, err, argc, argv);
+    if (code == NODE_EXIT_OK && !c->cli.help)
+        code = run(c);
+    hunt_team_free(&c->team);
+    free(c);
     return code;
 }

@@ -1,6 +1,12 @@
-/* Shrinks a failing scenario.  It is edited as text, table by table, so that what remains reads as
- * it was written.  A change shifts the schedule after it, so each candidate gets three seeds. */
-#define _GNU_SOURCE /* asprintf, strndup */
+/* Shrinks a failing scenario.  A change shifts the schedule after it, so each candidate gets three
+ * seeds.
+ *
+ * 1. A candidate must fail with the same cause: the same check, or the same command with the same
+ *    exit code and last words.
+ * 2. Set-up commands stay.
+ * 3. An audit also fails if its client is gone.  So where a command or an expectation fails, all
+ *    but the faults may change only if the scenario then passes without its faults. */
+#define _POSIX_C_SOURCE 200809L
 #include <errno.h>
 #include <inttypes.h>
 #include <libgen.h>
@@ -11,224 +17,220 @@
 #include "base/core/assert.h"
 #include "base/host/file.h"
 #include "base/host/folder.h"
-#include "common/config/toml.h"
 #include "common/exit_codes.h"
-#include "testnet/faults/fault.h"
+#include "home/argument.h"
 #include "testnet/network/process.h"
+#include "testnet/runner/junit.h"
+#include "testnet/runner/scenario.h"
 #include "testnet/virtual/swarm/hunt.h"
 
-#define SEEDS 3u
-#define TABLES_MAX NODE_TOML_ENTRIES_MAX
-#define VALUE_BYTES 96u
-#define TIME_MS_MAX 3600000
-#define TIMELINE_LINES 200u
-
-/* Each table's text, from its header on; NULL: it is removed.  Entry 0 is what comes before them.
- */
-struct draft {
-    char *tables[TABLES_MAX + 1u];
-};
+#define FAULT "[[fault]]"
+constexpr uint32_t SEEDS = 3;
+constexpr uint32_t TIMELINE_LINES = 200;
 
 struct shrinker {
     FILE *out;
+    uint32_t jobs;
     struct draft best, candidate;
-    uint32_t count;
-    uint64_t seed;              /* with which `best` fails, */
-    struct hunt_outcome result; /* in this way */
-    char check[HUNT_CHECK_BYTES];
+    uint64_t seed;            /* with which `best` fails, */
+    struct hunt_trial result; /* in this way */
+    json_t *failure;          /* of the original */
+    bool changes_more;        /* the candidate differs in more than its faults */
     char file[NODE_PATH_BYTES], scratch[NODE_PATH_BYTES];
     uint32_t runs;
     int cause; /* errno of a run that could not be made, after which nothing more is tried */
 };
 
-/* ---- the text */
-
-static char *copy_of(const char *text, size_t len)
-{
-    char *copy = strndup(text, len);
-    TD_ASSERT(copy != NULL);
-    return copy;
-}
-
-static bool split(struct shrinker *s, const char *text, size_t len)
-{
-    struct node_toml toml;
-    struct node_toml_error why;
-    struct td_arena arena;
-    void *memory = malloc(NODE_TOML_ARENA_BYTES);
-    TD_ASSERT(memory != NULL);
-    td_arena_init(&arena, memory, NODE_TOML_ARENA_BYTES);
-    const bool good = node_toml_parse(&toml, &why, &arena, td_bytes_of(text, len)) == TD_OK &&
-                      toml.table_count <= TABLES_MAX;
-    const char *end = text;
-    for (uint32_t i = 0, line = 1; good && i <= toml.table_count; i++, text = end) {
-        for (; *end != '\0' && (i == toml.table_count || line < toml.tables[i].line); end++)
-            line += *end == '\n';
-        s->best.tables[s->count++] = copy_of(text, (size_t)(end - text));
-    }
-    free(memory);
-    return good;
-}
-
-static bool is_kind(const char *table, const char *header)
-{
-    return table != NULL && strncmp(table + strspn(table, " \t"), header, strlen(header)) == 0;
-}
-
-/* Returns the beginning of the line with this key, or NULL. */
-static const char *line_of(const char *table, const char *key)
-{
-    for (const char *line = strchr(table, '\n'); line != NULL; line = strchr(line, '\n')) {
-        const char *name = ++line;
-        name += strspn(name, " \t");
-        if (strncmp(name, key, strlen(key)) == 0 &&
-            name[strlen(key) + strspn(name + strlen(key), " \t")] == '=')
-            return line;
-    }
-    return NULL;
-}
-
-/* Reads a value in double quotes. */
-static bool get(char out[VALUE_BYTES], const char *table, const char *key)
-{
-    const char *line = table != NULL ? line_of(table, key) : NULL;
-    return line != NULL && sscanf(strchr(line, '='), "= \"%95[^\"\n]", out) == 1;
-}
-
-static void set(char **table, const char *key, const char *value, bool is_text)
-{
-    const char *line = line_of(*table, key), *quote = is_text ? "\"" : "";
-    size_t before = line != NULL ? (size_t)(line - *table) : strlen(*table);
-    while (line == NULL && before > 1 && strncmp(*table + before - 2u, "\n\n", 2) == 0)
-        before--;
-    const char *rest = *table + before + (line != NULL ? strcspn(line, "\n") : 0);
-    char *changed;
-    TD_ASSERT(asprintf(&changed, "%.*s%s%s = %s%s%s%s%s", (int)before, *table,
-                       (*table)[before - 1u] == '\n' ? "" : "\n", key, quote, value, quote,
-                       line != NULL ? "" : "\n", rest) > 0);
-    free(*table);
-    *table = changed;
-}
-
-static bool get_ms(int64_t *out, const char *table, const char *key)
-{
-    char value[VALUE_BYTES];
-    return get(value, table, key) && testnet_duration_parse(out, value, false, TIME_MS_MAX);
-}
-
-static void set_ms(char **table, const char *key, int64_t ms)
-{
-    char value[VALUE_BYTES];
-    (void)snprintf(value, sizeof value, "%" PRId64 "%s", ms % 1000 == 0 ? ms / 1000 : ms,
-                   ms % 1000 == 0 ? "s" : "ms");
-    set(table, key, value, true);
-}
-
-static bool write_draft(const struct shrinker *s, const struct draft *d, const char *path)
-{
-    FILE *file = fopen(path, "we");
-    for (uint32_t i = 0; file != NULL && i < s->count; i++)
-        fputs(d->tables[i] != NULL ? d->tables[i] : "", file);
-    return file != NULL && fclose(file) == 0;
-}
-
 /* ---- trying */
 
-static void free_draft(const struct shrinker *s, struct draft *d)
-{
-    for (uint32_t i = 0; i < s->count; i++) {
-        free(d->tables[i]);
-        d->tables[i] = NULL;
-    }
-}
-
 /* Returns the tables of a new candidate, which is a copy of the best. */
-static char **propose(struct shrinker *s)
+static char **propose(struct shrinker *s, bool changes_more)
 {
-    free_draft(s, &s->candidate);
-    for (uint32_t i = 0; i < s->count; i++)
-        if (s->best.tables[i] != NULL)
-            s->candidate.tables[i] = copy_of(s->best.tables[i], SIZE_MAX);
+    draft_copy(&s->candidate, &s->best);
+    s->changes_more = changes_more;
     return s->candidate.tables;
 }
 
-static bool run(struct shrinker *s, struct hunt_outcome *outcome, uint64_t seed)
+/* Runs the draft with so many seeds from `seed` on, side by side. */
+static bool run(struct shrinker *s, struct hunt_trial *trials, uint32_t count,
+                const struct draft *d, uint64_t seed)
 {
-    char log[NODE_PATH_BYTES];
-    s->runs++;
-    const bool has_run = td_folder_make(s->scratch, NULL) == 0 &&
-                         write_draft(s, &s->candidate, s->file) &&
-                         hunt_try(outcome, s->file, seed, hunt_path(log, s->scratch, "log"), NULL);
-    if (!has_run)
+    char log[NODE_PATH_BYTES], name[24];
+    bool starts = s->cause == 0 && td_folder_make(s->scratch, NULL) == 0 && draft_write(d, s->file);
+    for (uint32_t i = 0; i < count && starts; i++, s->runs++) {
+        (void)snprintf(name, sizeof name, "%" PRIu32 ".log", i);
+        starts = hunt_start(&trials[i], s->file, (seed + i) & UINT32_MAX,
+                            hunt_path(log, s->scratch, name), NULL);
+    }
+    if (!starts && s->cause == 0)
         s->cause = errno;
+    for (uint32_t i = 0; i < count && trials[i].pid != 0; i++)
+        hunt_await(&trials[i]);
     (void)td_folder_remove(s->scratch);
-    return has_run;
+    return starts;
 }
 
-static uint32_t count_kind(const struct shrinker *s, const char *header)
+static bool is_the_teams(const json_t *failure)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < s->count; i++)
-        count += is_kind(s->best.tables[i], header);
-    return count;
+    return json_object_get(failure, "command") != NULL || json_object_get(failure, "line") != NULL;
 }
 
-/* Makes the candidate the best if it fails in the same check. */
+static bool passes_without_faults(struct shrinker *s, uint64_t seed)
+{
+    struct draft control = {};
+    struct hunt_trial trial = {};
+    draft_copy(&control, &s->candidate);
+    for (uint32_t i = 0; i < control.count; i++)
+        if (draft_is(control.tables[i], FAULT))
+            draft_remove(&control, i);
+    const bool passes = run(s, &trial, 1, &control, seed) && trial.code == NODE_EXIT_OK;
+    hunt_trial_free(&trial);
+    draft_free(&control);
+    return passes;
+}
+
+/* Returns the index of the first seed with which the candidate fails as it must, or SEEDS. */
+static uint32_t find_seed(struct shrinker *s, struct hunt_trial trials[SEEDS])
+{
+    const char *cause = testnet_result_text(s->failure, "cause");
+    for (uint32_t i = 0, done = 0; i < SEEDS; i++) {
+        const uint32_t count = s->jobs < SEEDS - i ? s->jobs : SEEDS - i;
+        if (i == done && !run(s, trials + i, count, &s->candidate, s->seed + i))
+            break;
+        done += i == done ? count : 0;
+        if (hunt_digest(&trials[i])[0] == '\0') /* the file is no longer valid */
+            break;
+        if (hunt_has_failed(&trials[i], cause))
+            return i;
+    }
+    return SEEDS;
+}
+
+/* Makes the candidate the best if it fails in the same way. */
 static bool adopt(struct shrinker *s, const char *what)
 {
-    struct hunt_outcome outcome;
-    for (uint64_t i = 0; i < SEEDS && s->cause == 0; i++) {
-        const uint64_t seed = (s->seed + i) & INT64_MAX;
-        if (!run(s, &outcome, seed) ||
-            outcome.code == NODE_EXIT_CONFIG) /* the file is no longer valid */
-            return false;
-        if (!hunt_has_failed(&outcome, s->check))
-            continue;
-        const struct draft former = s->best;
-        s->best = s->candidate;
-        s->candidate = former;
+    struct hunt_trial trials[SEEDS] = {};
+    const bool needs_control = s->changes_more && is_the_teams(s->failure);
+    if (needs_control && draft_count(&s->candidate, FAULT) == 0)
+        return false;
+    const uint32_t i = find_seed(s, trials);
+    const uint64_t seed = (s->seed + i) & UINT32_MAX;
+    const bool is_adopted = i < SEEDS && (!needs_control || passes_without_faults(s, seed));
+    if (is_adopted) {
+        const struct hunt_trial former = s->result;
+        s->result = trials[i];
+        trials[i] = former;
         s->seed = seed;
-        s->result = outcome;
+        draft_copy(&s->best, &s->candidate);
         fprintf(s->out,
                 "  run %" PRIu32 ": %s; %" PRIu32 " faults and %" PRIu32 " users are left\n",
-                s->runs, what, count_kind(s, "[[fault]]"), count_kind(s, "[[user]]"));
+                s->runs, what, draft_count(&s->best, FAULT), draft_count(&s->best, "[[user]]"));
         (void)fflush(s->out);
-        return true;
     }
-    return false;
+    for (uint32_t k = 0; k < SEEDS; k++)
+        hunt_trial_free(&trials[k]);
+    return is_adopted;
 }
 
 /* ---- the steps */
 
-/* Removes all of a kind, then halves, quarters and so on.  Later ones go first, since those after
- * the failure cannot have caused it. */
-static void remove_tables(struct shrinker *s, const char *header)
+static bool has(const char *table, const char *key, const char *wanted)
 {
-    for (uint32_t size = count_kind(s, header); size > 0; size = size == 1 ? 0 : (size + 1u) / 2u) {
-        for (uint32_t end = s->count; end > 0;) {
-            char **tables = propose(s);
+    char value[DRAFT_VALUE_BYTES];
+    return draft_get(value, table, key) && strcmp(value, wanted) == 0;
+}
+
+static bool may_remove(const struct shrinker *s, const char *table, const char *header)
+{
+    return draft_is(table, header) && !has(table, "at", "setup") &&
+           !has(table, "name", testnet_result_text(s->failure, "command"));
+}
+
+static uint32_t count_removable(const struct shrinker *s, const char *header)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < s->best.count; i++)
+        count += may_remove(s, s->best.tables[i], header);
+    return count;
+}
+
+/* The faults of the users that are gone would make the file invalid. */
+static void remove_orphans(struct draft *d)
+{
+    char does[DRAFT_VALUE_BYTES];
+    for (uint32_t i = 0; i < d->count; i++) {
+        bool is_orphan = draft_is(d->tables[i], FAULT) && draft_get(does, d->tables[i], "user");
+        for (uint32_t k = 0; k < d->count && is_orphan; k++)
+            is_orphan = !has(d->tables[k], "does", does);
+        if (is_orphan)
+            draft_remove(d, i);
+    }
+}
+
+/* Removes all of a kind, and unless `is_all_or_none` then halves, quarters and so on.  Later ones
+ * go first, since those after the failure cannot have caused it. */
+static void remove_tables(struct shrinker *s, const char *header, bool is_all_or_none)
+{
+    for (uint32_t size = count_removable(s, header); size > 0;
+         size = size == 1 || is_all_or_none ? 0 : (size + 1u) / 2u) {
+        for (uint32_t end = s->best.count; end > 0;) {
+            char **tables = propose(s, strcmp(header, FAULT) != 0);
             uint32_t removed = 0;
             for (; end > 0 && removed < size; end--) {
-                if (!is_kind(tables[end - 1u], header))
+                if (!may_remove(s, tables[end - 1u], header))
                     continue;
-                free(tables[end - 1u]);
-                tables[end - 1u] = NULL;
+                draft_remove(&s->candidate, end - 1u);
                 removed++;
             }
+            remove_orphans(&s->candidate);
             /* Without any of them it has been tried first. */
-            if (removed > 0 && (removed < count_kind(s, header) || removed == size))
+            if (removed > 0 && (removed < count_removable(s, header) || removed == size))
                 (void)adopt(s, "tables are removed");
         }
     }
 }
 
+/* A fault that recurs becomes the one recurrence that matters, if there is one. */
+static void end_recurrence(struct shrinker *s, uint32_t table)
+{
+    char times[DRAFT_VALUE_BYTES];
+    int64_t at = 0, every;
+    if (!draft_get_ms(&every, s->best.tables[table], "every") ||
+        draft_get(times, s->best.tables[table], "times"))
+        return;
+    (void)draft_get_ms(&at, s->best.tables[table], "at");
+    for (const int64_t end = json_integer_value(json_object_get(s->result.report, "commandsMs"));
+         at <= end; at += every) {
+        char **fault = &propose(s, false)[table];
+        draft_set(fault, "every", NULL, false);
+        draft_set_ms(fault, "at", at);
+        if (adopt(s, "a fault comes once"))
+            return;
+    }
+}
+
+/* Tries 1, and then half of the count for as long as that works. */
+static void lower(struct shrinker *s, uint32_t table, const char *key)
+{
+    char value[DRAFT_VALUE_BYTES];
+    uint64_t count;
+    for (bool is_first = true; draft_get(value, s->best.tables[table], key) &&
+                               node_cli_number(&count, value, is_first ? 2 : 4, UINT32_MAX);
+         is_first = false) {
+        (void)snprintf(value, sizeof value, "%" PRIu64, is_first ? 1 : count / 2u);
+        draft_set(&propose(s, !draft_is(s->best.tables[table], FAULT))[table], key, value, false);
+        if (!adopt(s, "a count is lower") && !is_first)
+            return;
+    }
+}
+
 static void remove_nodes(struct shrinker *s, uint32_t table)
 {
-    char nodes[VALUE_BYTES];
-    if (!get(nodes, s->best.tables[table], "nodes") || strchr(nodes, ',') == NULL)
+    char nodes[DRAFT_VALUE_BYTES];
+    if (!draft_get(nodes, s->best.tables[table], "nodes") || strchr(nodes, ',') == NULL)
         return;
     for (char *rest = nodes, *node; (node = strtok_r(rest, ", ", &rest)) != NULL;) {
-        set(&propose(s)[table], "nodes", node, true);
+        draft_set(&propose(s, false)[table], "nodes", node, true);
         if (adopt(s, "a fault hits one node"))
             return;
     }
@@ -238,37 +240,43 @@ static void remove_nodes(struct shrinker *s, uint32_t table)
  * build. */
 static void pin_strike(struct shrinker *s, uint32_t table)
 {
-    const struct hunt_strike *found = NULL;
-    uint32_t line = 1, count = 0;
-    for (uint32_t i = 0; i < table; i++)
-        for (const char *at = s->best.tables[i]; at != NULL && *at != '\0'; at++)
-            line += *at == '\n';
-    for (uint32_t i = 0; i < s->result.strike_count; i++) {
-        found = s->result.strikes[i].line == line ? &s->result.strikes[i] : found;
-        count += s->result.strikes[i].line == line;
+    char nth[DRAFT_VALUE_BYTES];
+    const json_t *faults = json_object_get(s->result.report, "faults"), *at = NULL;
+    uint32_t count = 0;
+    for (size_t i = 0; i < json_array_size(faults); i++) {
+        const json_t *fault = json_array_get(faults, i);
+        if (json_integer_value(json_object_get(fault, "line")) != draft_line(&s->best, table))
+            continue;
+        at = json_object_get(fault, "at");
+        count++;
     }
-    if (count != 1 || line_of(s->best.tables[table], "nth") != NULL)
+    if (count != 1 || at == NULL || draft_get(nth, s->best.tables[table], "nth"))
         return;
-    char **fault = &propose(s)[table];
-    set(fault, "call", found->call, true);
-    set(fault, "file", found->file, true);
-    set(fault, "nth", found->nth, false);
+    char **fault = &propose(s, false)[table];
+    (void)snprintf(nth, sizeof nth, "%" JSON_INTEGER_FORMAT,
+                   json_integer_value(json_object_get(at, "nth")));
+    draft_set(fault, "nth", nth, false);
+    draft_set(fault, "file", testnet_result_text(at, "file"), true);
+    draft_set(fault, "call", testnet_result_text(at, "call"), true);
     (void)adopt(s, "a fault names its call");
 }
 
 static void begin_earlier(struct shrinker *s)
 {
-    int64_t first = TIME_MS_MAX, ms;
-    for (uint32_t i = 0; i < s->count; i++)
-        if (is_kind(s->best.tables[i], "[[fault]]") && get_ms(&ms, s->best.tables[i], "at") &&
+    int64_t first = SCENARIO_MS_MAX, ms;
+    for (uint32_t i = 0; i < s->best.count; i++)
+        if (draft_is(s->best.tables[i], FAULT) && draft_get_ms(&ms, s->best.tables[i], "at") &&
             ms > 0 && ms < first)
             first = ms;
-    for (int64_t shift = first / 1000 * 1000 - 1000; first < TIME_MS_MAX && shift >= 2000;
+    for (int64_t shift = first / 1000 * 1000 - 1000; first < SCENARIO_MS_MAX && shift >= 2000;
          shift = shift / 2000 * 1000) {
-        char **tables = propose(s);
-        for (uint32_t i = 0; i < s->count; i++)
-            if (get_ms(&ms, tables[i], "at") && ms >= first)
-                set_ms(&tables[i], "at", ms - shift);
+        char **tables = propose(s, false);
+        for (uint32_t i = 0; i < s->best.count; i++) {
+            if (!draft_get_ms(&ms, tables[i], "at") || ms < first)
+                continue;
+            draft_set_ms(&tables[i], "at", ms - shift);
+            s->changes_more |= !draft_is(tables[i], FAULT);
+        }
         if (adopt(s, "the faults begin earlier"))
             return;
     }
@@ -279,119 +287,160 @@ static void end_earlier(struct shrinker *s)
 {
     int64_t last = 1000, at, ms;
     bool changes = false;
-    char **tables = propose(s);
-    for (uint32_t i = 0; i < s->count; i++)
-        if (is_kind(tables[i], "[[fault]]") && get_ms(&at, tables[i], "at") &&
-            get_ms(&ms, tables[i], "for"))
+    char **tables = propose(s, true);
+    for (uint32_t i = 0; i < s->best.count; i++)
+        if (draft_is(tables[i], FAULT) && draft_get_ms(&at, tables[i], "at") &&
+            draft_get_ms(&ms, tables[i], "for"))
             last = at + ms > last ? at + ms : last;
-    for (uint32_t i = 0; i < s->count; i++) {
-        if (!is_kind(tables[i], "[[user]]") || !get_ms(&ms, tables[i], "for") || ms <= last + 2000)
+    for (uint32_t i = 0; i < s->best.count; i++) {
+        if (!draft_is(tables[i], "[[user]]") || !draft_get_ms(&ms, tables[i], "for") ||
+            ms <= last + 2000)
             continue;
-        set_ms(&tables[i], "for", last / 1000 * 1000 + 2000);
+        draft_set_ms(&tables[i], "for", last / 1000 * 1000 + 2000);
         changes = true;
     }
     if (changes)
         (void)adopt(s, "the users end earlier");
 }
 
+/* Each group of keys makes the network larger than its default. */
+static void simplify_network(struct shrinker *s, uint32_t table)
+{
+    static const char *const GROUPS[][3] = {{"chains", "second_profile", "second_nodes"},
+                                            {"nodes", "stake"},
+                                            {"filler", "signers"},
+                                            {"data", "load", "epoch"},
+                                            {"followers"},
+                                            {"spares"}};
+    char value[DRAFT_VALUE_BYTES];
+    for (size_t i = 0; i < sizeof GROUPS / sizeof GROUPS[0]; i++) {
+        char **network = &propose(s, true)[table];
+        bool changes = false;
+        for (size_t k = 0; k < 3 && GROUPS[i][k] != NULL; k++) {
+            changes |= draft_get(value, *network, GROUPS[i][k]);
+            draft_set(network, GROUPS[i][k], NULL, false);
+        }
+        if (changes)
+            (void)adopt(s, "the network is simpler");
+    }
+}
+
 static void shrink(struct shrinker *s)
 {
-    remove_tables(s, "[[fault]]");
+    /* First what makes every later run shorter: users wait for settlement. */
+    if (is_the_teams(s->failure))
+        remove_tables(s, "[[user]]", true);
+    remove_tables(s, FAULT, false);
     end_earlier(s);
-    remove_tables(s, "[[user]]");
-    remove_tables(s, "[[command]]");
-    remove_tables(s, "[[node]]");
-    for (uint32_t i = 0; i < s->count; i++) {
-        if (!is_kind(s->best.tables[i], "[[fault]]"))
-            continue;
-        remove_nodes(s, i);
-        pin_strike(s, i);
+    remove_tables(s, "[[user]]", false);
+    remove_tables(s, "[[expect]]", false);
+    remove_tables(s, "[[command]]", false);
+    remove_tables(s, "[[node]]", false);
+    for (uint32_t i = 0; i < s->best.count; i++) {
+        if (draft_is(s->best.tables[i], "[network]"))
+            simplify_network(s, i);
+        if (draft_is(s->best.tables[i], FAULT)) {
+            end_recurrence(s, i);
+            remove_nodes(s, i);
+        }
     }
     begin_earlier(s);
+    for (uint32_t i = 0; i < s->best.count; i++) {
+        lower(s, i, "times");
+        lower(s, i, "load");
+    }
     end_earlier(s);
+    for (uint32_t i = 0; i < s->best.count; i++)
+        if (draft_is(s->best.tables[i], FAULT))
+            pin_strike(s, i);
 }
 
 /* ---- the whole */
 
 static bool report(struct shrinker *s, const char *folder)
 {
-    char file[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
-    hunt_path(file, folder, "shrunk.toml");
-    if (!write_draft(s, &s->best, file) ||
-        !hunt_try(&s->result, file, s->seed, hunt_path(log, folder, "shrunk.log"), NULL))
+    char log[NODE_PATH_BYTES];
+    if (!draft_write(&s->best, s->file) ||
+        !hunt_try(&s->result, s->file, s->seed, hunt_path(log, folder, "shrunk.log"), NULL))
         return false;
-    fprintf(s->out, "\n%s, after %" PRIu32 " runs:\n", file, s->runs);
-    testnet_tail(s->out, file, TIMELINE_LINES, "    ");
+    fprintf(s->out, "\n%s, after %" PRIu32 " runs:\n", s->file, s->runs);
+    testnet_tail(s->out, s->file, TIMELINE_LINES, "    ");
     fprintf(s->out, "\n%s:\n", log);
     testnet_tail(s->out, log, TIMELINE_LINES, "    ");
+    fprintf(s->out, "\nto run it again: tandem testnet run %s --virtual --seed %" PRIu64 "\n",
+            s->file, s->seed);
     return true;
 }
 
 static int shrink_text(struct shrinker *s, const struct node_cli *cli, FILE *err, const char *file,
                        const char *folder)
 {
-    (void)propose(s);
-    if (run(s, &s->result, s->seed) && s->result.code == NODE_EXIT_OK)
+    if (run(s, &s->result, 1, &s->best, s->seed) && s->result.code == NODE_EXIT_OK)
         return node_cli_fail(cli, err, NODE_EXIT_USAGE,
                              "%s passes with seed %" PRIu64 "\nName one that fails: --seed", file,
                              s->seed);
-    if (s->cause == 0 && s->result.digest == 0) /* it has not run */
-        return node_cli_fail(cli, err, s->result.code, "%s", s->result.detail);
+    if (s->cause == 0 && hunt_digest(&s->result)[0] == '\0')
+        return node_cli_fail(cli, err, s->result.code, "%s",
+                             testnet_result_text(hunt_failure(&s->result), "text"));
     if (s->cause == 0) {
-        memcpy(s->check, s->result.failures[0], sizeof s->check);
-        fprintf(s->out, "shrinking %s while this fails: %s\n", file, s->check);
+        s->failure = json_deep_copy(hunt_failure(&s->result));
+        fprintf(s->out, "shrinking %s while this fails: %s\n", file,
+                testnet_result_text(s->failure, "cause"));
         shrink(s);
     }
     if (s->cause == 0 && !report(s, folder))
         s->cause = errno;
+    if (s->cause == 0 && !hunt_has_failed(&s->result, testnet_result_text(s->failure, "cause")))
+        node_cli_warn(
+            cli, err,
+            "this last run has ended in another way, so something that it reads has changed");
     return s->cause == 0 ? NODE_EXIT_CHECK_FAILED
                          : node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "%s: %s", folder,
                                          strerror(s->cause));
 }
 
 int hunt_shrink(const struct node_cli *cli, FILE *out, FILE *err, const char *file, uint64_t seed,
-                const char *folder)
+                const char *folder, uint32_t jobs)
 {
-    struct shrinker *s = calloc(1, sizeof *s);
+    struct shrinker s = {.out = out, .jobs = jobs, .seed = seed};
+    struct node_toml_error why;
     size_t len;
-    TD_ASSERT(s != NULL);
-    char *text = (char *)td_file_read(file, NODE_TOML_BYTES_MAX, &len);
-    s->out = out;
-    s->seed = seed;
-    hunt_path(s->file, folder, "shrunk.toml");
-    hunt_path(s->scratch, folder, "shrunk.tries");
+    uint8_t *text = td_file_read(file, NODE_TOML_BYTES_MAX, &len);
+    hunt_path(s.file, folder, "shrunk.toml");
+    hunt_path(s.scratch, folder, "shrunk.tries");
     const int code =
         text == NULL ? node_cli_fail(cli, err, NODE_EXIT_NO_INPUT, "%s: %s", file, strerror(errno))
-        : !split(s, text, len)
-            ? node_cli_fail(cli, err, NODE_EXIT_CONFIG,
-                            "%s is no scenario\n`tandem testnet run` says why", file)
-            : shrink_text(s, cli, err, file, folder);
-    free_draft(s, &s->candidate);
-    free_draft(s, &s->best);
+        : !draft_split(&s.best, &why, td_bytes_of(text, len))
+            ? node_cli_fail(cli, err, NODE_EXIT_CONFIG, "%s:%" PRIu32 ":%" PRIu32 ": %s", file,
+                            why.line, why.column, why.text)
+            : shrink_text(&s, cli, err, file, folder);
+    draft_free(&s.candidate);
+    draft_free(&s.best);
+    hunt_trial_free(&s.result);
+    json_decref(s.failure);
     free(text);
-    free(s);
     return code;
 }
 
 int testnet_sim_shrink(FILE *out, FILE *err, int argc, char **argv)
 {
-    const char *seed_text = "1";
-    const struct node_cli_flag flag = {.name = "--seed", .value = &seed_text};
-    const struct node_cli_spec spec = {.command = "sim shrink",
-                                       .usage =
-                                           "usage: tandem sim shrink FILE [--seed N]\n\n"
-                                           "Removes faults, users and seconds from a scenario that "
-                                           "fails with `testnet run --virtual --seed N`,\n"
-                                           "while the same check fails.  Writes shrunk.toml and "
-                                           "its timeline shrunk.log beside FILE, and\n"
-                                           "exits with 1 as that run does.",
-                                       .flags = &flag,
-                                       .flag_count = 1,
-                                       .words_min = 1,
-                                       .words_max = 1};
+    const char *seed_text = "1", *jobs_text = "1";
+    const struct node_cli_flag flags[] = {{.name = "--seed", .value = &seed_text},
+                                          {.name = "-j", .value = &jobs_text}};
+    const struct node_cli_spec spec = {
+        .command = "sim shrink",
+        .usage = "usage: tandem sim shrink FILE [--seed N] [-j J]\n\n"
+                 "Removes faults, users and seconds from a scenario that fails with `testnet run "
+                 "--virtual --seed N`,\nand lowers its counts, while it fails in the same way.  "
+                 "Writes shrunk.toml and its timeline\nshrunk.log beside FILE, and exits with 1 as "
+                 "that run does.\n\n  -j J      runs at a time, of which up to 3 are of use; 1",
+        .flags = flags,
+        .flag_count = sizeof flags / sizeof flags[0],
+        .words_min = 1,
+        .words_max = 1};
     struct node_cli *cli = calloc(1, sizeof *cli);
     char copy[NODE_PATH_BYTES], result[NODE_PATH_BYTES];
-    uint64_t seed = 0;
+    uint64_t seed = 0, jobs = 0;
     TD_ASSERT(cli != NULL);
     int code = node_cli_parse(cli, &spec, out, err, argc, argv);
     if (code == NODE_EXIT_OK && !cli->help) {
@@ -400,10 +449,12 @@ int testnet_sim_shrink(FILE *out, FILE *err, int argc, char **argv)
         if (!node_cli_number(&seed, seed_text, 0, INT64_MAX))
             code = node_cli_fail(cli, err, NODE_EXIT_USAGE,
                                  "--seed: a whole number from 0 to 2^63 - 1");
+        else if (!node_cli_number(&jobs, jobs_text, 1, HUNT_JOBS_MAX))
+            code = node_cli_fail(cli, err, NODE_EXIT_USAGE, "-j: 1 to %u", HUNT_JOBS_MAX);
         else if (!td_file_is_missing(hunt_path(result, folder, "shrunk.toml")))
             code = node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE,
                                  "%s is there already\nRename or remove it", result);
-        else if ((code = hunt_shrink(cli, out, err, cli->words[0], seed, folder)) !=
+        else if ((code = hunt_shrink(cli, out, err, cli->words[0], seed, folder, (uint32_t)jobs)) !=
                  NODE_EXIT_CHECK_FAILED)
             (void)unlink(result);
     }

@@ -1,0 +1,81 @@
+#!/usr/bin/env python3
+"""`tandem sim rollup --with`, and its guide. Usage: test_swarm.py TANDEM"""
+import os
+import pathlib
+import re
+import shutil
+import sys
+import tomllib
+import unittest
+import xml.etree.ElementTree
+
+from tests.lib.counted import run_counted, skip_unless
+from tests.lib.hints import blocks
+from tests.lib.paths import ROOT, scratch
+from tests.lib.simulator import command, obstacle, table
+from tools.lib.process import Process, run
+
+TANDEM = pathlib.Path(sys.argv.pop()).resolve()
+GUIDE, PAYROLL = ROOT / "docs/use/swarm.md", ROOT / "sdk/viem/examples/payroll"
+HOUR = 3600
+
+
+class Swarm(unittest.TestCase):
+    def setUp(self):
+        self.dir = self.enterContext(scratch())
+
+    def swarm(self, text, *flags, code):
+        (self.dir / "team.toml").write_text(text)
+        return run(TANDEM, "sim", "rollup", "--with", "team.toml", "--for", "10s", *flags, cwd=self.dir, code=code,
+                   timeout=HOUR)
+
+
+class Rehearsal(Swarm):
+    def test_a_file_that_fails_without_any_fault(self):
+        said = self.swarm(command("deploy", "echo no compiler; false", at="setup"), code=78).stderr
+        self.assertRegex(said, "team.toml fails without any fault.*\n.*deploy failed.*\n +no compiler")
+
+    def test_a_client_that_never_ends(self):
+        self.assertIn("job does not end", self.swarm(command("job", "sleep 9999", timeout="5s"), code=78).stderr)
+
+    def test_a_client_that_does_not_replay(self):
+        with Process("sh", "-c", "while date +%N >>changing; do sleep 0.1; done", cwd=self.dir):
+            said = self.swarm(command("job", "sleep 1; cksum changing"), code=78).stderr
+        self.assertRegex(said, r"(?s)does not replay.*is the first that differs")
+
+
+class Summary(Swarm):
+    def test_a_seed_that_crashes_ends_no_other_and_what_held_in_none_fails(self):
+        crash = command("job", "[ $SCENARIO_SEED != 2 ] || pkill -SEGV -of 'testnet run'")
+        never = table("expect", metric="running", op=">", value=9, sometimes=True)
+        self.swarm(crash + never, "--seed", 2, "--swarm", 2, "--faults", 1, "--modes",
+                   "single", "--no-shrink", "--junit", "out.xml", "--corpus", "corpus", code=1)
+        cases = {case.get("name"): [part.tag for part in case]
+                 for case in xml.etree.ElementTree.parse(self.dir / "out.xml").getroot()}
+        self.assertEqual([cases[name] for name in ("seed 2, single", "seed 3, single", "line 4: running > 9")],
+                         [["failure"], [], ["failure"]])
+        self.assertEqual([path.name for path in self.dir.glob("corpus/*/*")], ["3.json"])
+
+
+class Guide(Swarm):
+    def type(self, heading, index=0, code=0):
+        return run("bash", "-ec", "\n".join(blocks(heading, GUIDE)[index]), cwd=self.dir, code=code, timeout=HOUR,
+                   env={"PATH": f"{TANDEM.parent}:{os.environ['PATH']}"})
+
+    def test_the_payroll_from_the_bug_to_a_green_run(self):
+        shutil.copytree(PAYROLL, self.dir, dirs_exist_ok=True)
+        (self.dir / "node_modules").symlink_to(ROOT / "tests/e2e/node_modules")
+        run("npm", "run", "prepare", cwd=self.dir)
+        self.assertEqual(blocks("Find a double payment", GUIDE)[1], (PAYROLL / "payroll.toml").read_text().splitlines())
+        self.assertRegex(self.type("Find a double payment", 2, code=1).stdout, r"employee \d+ has 2 ether: too much")
+        shrunk, = self.dir.glob("tandem-rollup/seed-*/shrunk.toml")
+        left = tomllib.loads(shrunk.read_text())
+        self.assertEqual([one["name"] for one in left["command"]][:3], ["deploy", "pay", "audit"])
+        self.assertIn(len(left["fault"]), (1, 2, 3))
+        self.type("Mend it")
+        self.assertTrue(re.search(r"^1\d passed, 0 failed", self.type("Put it into CI").stdout, re.M))
+
+
+if __name__ == "__main__":
+    skip_unless(not obstacle(TANDEM), obstacle(TANDEM))
+    sys.exit(run_counted(__name__))
