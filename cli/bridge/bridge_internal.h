@@ -185,9 +185,8 @@ bool bridge_find_chain(struct l1_session *s, uint64_t id, const char *option, st
 /* ---- sent.c: a transfer between chains, whose source's node is not trusted */
 
 struct bridge_sent {
-    struct abi_l2_bridge_transfer_sent_event terms;
+    struct node_transfer terms;  /* its message, a view of the proof, once it is confirmed */
     struct bridge_message proof; /* batch and index at first; all else once it is confirmed */
-    struct td_bytes message;     /* for the recipient, a view of the proof; also from then on */
     bool confirmed;
 };
 

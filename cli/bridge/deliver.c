@@ -29,7 +29,6 @@ struct route {
 struct crossing {
     const json_t *answer; /* of tandem_getTransfer */
     struct bridge_sent sent;
-    uint64_t batch, index;
     json_t *report; /* its part of the result */
     bool has_order;
     struct abi_order order;    /* as its payload has it */
@@ -54,8 +53,6 @@ static bool read_crossing(struct l1_session *s, const struct route *r, struct cr
         return true;
     if (!bridge_sent_read(&c->sent, answer) || c->sent.terms.destination != r->destination.id)
         return session_bad_answer(s, "tandem_getTransfer");
-    c->batch = c->sent.proof.abi.batch;
-    c->index = c->sent.proof.abi.index;
     return bridge_sent_confirm(s, &c->sent, &r->l2_bridge, answer);
 }
 
@@ -64,7 +61,7 @@ static bool read_crossing(struct l1_session *s, const struct route *r, struct cr
 /* --to must never end in a payment to another address. */
 static bool may_redirect(struct l1_session *s, const struct crossing *c, bool late)
 {
-    const struct abi_l2_bridge_transfer_sent_event *t = &c->sent.terms;
+    const struct node_transfer *t = &c->sent.terms;
     const struct td_addr *owner = t->deadline == 0 ? &t->recipient : &t->sender;
     char address[TD_ADDR_TEXT_BYTES];
     td_addr_print(address, owner);
@@ -83,7 +80,8 @@ static bool may_redirect(struct l1_session *s, const struct crossing *c, bool la
 static bool choose(struct l1_session *s, const struct route *r, const struct crossing *c,
                    enum action *out)
 {
-    const struct abi_l2_bridge_transfer_sent_event *t = &c->sent.terms;
+    const struct node_transfer *t = &c->sent.terms;
+    const struct abi_message *m = &c->sent.proof.abi;
     struct l1_rpc *there = r->destination.rpc;
     const uint64_t id = r->source.id;
     uint8_t outcome;
@@ -91,8 +89,8 @@ static bool choose(struct l1_session *s, const struct route *r, const struct cro
     struct td_wei relayed;
     struct l1_head head;
     if (!session_call(s, there, &r->l2_bridge,
-                      abi_l2_bridge_outcome(id, c->batch, c->index, &outcome)) ||
-        !session_call(s, there, &r->l2_bridge, abi_l2_bridge_roots(id, c->batch, &root)) ||
+                      abi_l2_bridge_outcome(id, m->batch, m->index, &outcome)) ||
+        !session_call(s, there, &r->l2_bridge, abi_l2_bridge_roots(id, m->batch, &root)) ||
         !session_call(s, there, &r->l2_bridge, abi_l2_bridge_relayed(id, t->token, &relayed)) ||
         !bridge_read_head(s, there, &head))
         return false;
@@ -184,7 +182,7 @@ static bool perform(struct l1_session *s, const struct route *r, const struct cr
         return false;
     td_writer_init(&w, s->calldata, sizeof s->calldata);
     if (action == RELAY)
-        abi_bridge_relay(&w, m, &c->batch, 1);
+        abi_bridge_relay(&w, m, &m.batch, 1);
     else if (action == SEND_BACK)
         abi_l2_bridge_send_back(&w, m);
     else if (r->redirect != NULL)
@@ -221,7 +219,7 @@ static bool advance(struct l1_session *s, const struct route *r, const struct cr
         if (*action == last || *action < RELAY || *action > SEND_BACK)
             return true;
         snprintf(name, sizeof name, "%s of %s %" PRIu64 "/%" PRIu64, NAMES[*action],
-                 r->back ? "return" : "transfer", c->batch, c->index);
+                 r->back ? "return" : "transfer", c->sent.proof.abi.batch, c->sent.proof.abi.index);
         snprintf(what, sizeof what, "the %s", name);
         step = (struct session_step){.name = name};
         if (!perform(s, r, c, *action, &step))
@@ -249,7 +247,8 @@ static bool find_return(struct l1_session *s, const struct route *r, const struc
                          "[{\"address\":\"%s\",\"fromBlock\":\"0x%" PRIx64
                          "\",\"toBlock\":\"0x%" PRIx64 "\",\"topics\":[\"%s\",\"0x%064" PRIx64
                          "\",\"0x%064" PRIx64 "\",\"0x%064" PRIx64 "\"]}]",
-                         address, first, end - 1u, topic, r->source.id, c->batch, c->index))
+                         address, first, end - 1u, topic, r->source.id, c->sent.proof.abi.batch,
+                         c->sent.proof.abi.index))
             return false;
         const bool found = session_get_fixed(
             out->b, TD_HASH_BYTES, json_object_get(json_array_get(logs, 0), "transactionHash"));
@@ -270,7 +269,7 @@ static bool await(struct l1_session *s, const struct route *r, const struct cros
     char awaited[SESSION_LINE_BYTES];
     if (action == AWAIT_FINALITY)
         snprintf(awaited, sizeof awaited, "batch %" PRIu64 " of chain %" PRIu64 " to be settled",
-                 c->batch, r->source.id);
+                 c->sent.proof.abi.batch, r->source.id);
     else
         snprintf(awaited, sizeof awaited, "the %s to reach chain %" PRIu64,
                  action == RELAY ? "relay" : "transaction", r->destination.id);
@@ -330,8 +329,8 @@ static bool deliver_one(struct l1_session *s, const struct route *r, const char 
             return false;
         good = read_crossing(s, r, &c, answer);
         session_put_number(c.report, "source", r->source.id);
-        session_put_number(c.report, "batch", c.batch);
-        session_put_number(c.report, "index", c.index);
+        session_put_number(c.report, "batch", c.sent.proof.abi.batch);
+        session_put_number(c.report, "index", c.sent.proof.abi.index);
         good = good && describe_order(s, &c) && advance(s, r, &c, &action) &&
                (action < DELIVERED ? await(s, r, &c, action) : conclude(s, r, &c, action));
         json_decref(answer);

@@ -1,18 +1,13 @@
 /* The destination knows a transfer by its batch and index, and pays by its payload.  So an outcome
  * there says nothing of a transfer until L1 has that payload at that place. */
-#include <string.h>
-
 #include "cli/bridge/bridge_internal.h"
 
 #define METHOD "tandem_getTransfer"
-/* Transfer.sol */
-#define TRANSFER_TAG 0x04u
-#define HEAD_BYTES 141u
 
 bool bridge_sent_read(struct bridge_sent *out, const json_t *answer)
 {
     const json_t *token = json_object_get(answer, "token");
-    struct abi_l2_bridge_transfer_sent_event *t = &out->terms;
+    struct node_transfer *t = &out->terms;
     *out = (struct bridge_sent){};
     return session_get_number(&out->proof.abi.batch, answer, "batch") &&
            session_get_number(&out->proof.abi.index, answer, "index") &&
@@ -25,20 +20,12 @@ bool bridge_sent_read(struct bridge_sent *out, const json_t *answer)
            (json_is_null(token) || session_get_fixed(t->token.b, TD_ADDR_BYTES, token));
 }
 
-static bool begins_with(struct td_bytes payload, const struct abi_l2_bridge_transfer_sent_event *t)
+static bool has_same_head(const struct node_transfer *a, const struct node_transfer *b)
 {
-    uint8_t head[HEAD_BYTES];
-    struct td_writer w;
-    td_writer_init(&w, head, sizeof head);
-    td_put_u8(&w, TRANSFER_TAG);
-    td_put_u64(&w, t->destination);
-    td_put_addr(&w, &t->token);
-    td_wei_encode(td_put_space(&w, TD_WEI_BYTES), &t->amount);
-    td_wei_encode(td_put_space(&w, TD_WEI_BYTES), &t->total);
-    td_put_addr(&w, &t->sender);
-    td_put_addr(&w, &t->recipient);
-    td_put_u64(&w, t->deadline);
-    return payload.len >= sizeof head && memcmp(payload.ptr, head, sizeof head) == 0;
+    return a->destination == b->destination && td_addr_eq(&a->token, &b->token) &&
+           td_wei_cmp(&a->amount, &b->amount) == 0 && td_wei_cmp(&a->total, &b->total) == 0 &&
+           td_addr_eq(&a->sender, &b->sender) && td_addr_eq(&a->recipient, &b->recipient) &&
+           a->deadline == b->deadline;
 }
 
 /* Both questions at one block, so that an endpoint that lags does not make the node look false. */
@@ -67,15 +54,17 @@ bool bridge_sent_confirm(struct l1_session *s, struct bridge_sent *t,
                          const struct td_addr *l2_bridge, const json_t *answer)
 {
     struct abi_message *m = &t->proof.abi;
+    struct node_transfer proven;
     struct td_addr hub;
     bool settled;
     if (!json_is_object(json_object_get(answer, "proof"))) /* its batch has not ended */
         return !session_is(answer, "stage", "finalized") || session_bad_answer(s, METHOD);
-    if (!bridge_message_read(&t->proof, answer) || !begins_with(m->payload, &t->terms))
+    if (!bridge_message_read(&t->proof, answer) || !node_transfer_read(&proven, m->payload) ||
+        !has_same_head(&proven, &t->terms))
         return session_bad_answer(s, METHOD);
     m->chain_id = s->chain_id;
     m->sender = *l2_bridge;
-    t->message = td_bytes_of(m->payload.ptr + HEAD_BYTES, m->payload.len - HEAD_BYTES);
+    t->terms = proven;
     if (!session_call(s, s->l1, &s->contract, abi_bridge_message_hub(&hub)))
         return false;
     while (ask_hub(s, &hub, m, &settled, &t->confirmed) != TD_OK)

@@ -8,7 +8,6 @@
 #include "settlement/client/inspect.h"
 
 #define NAME "transfer"
-#define MESSAGE_BYTES_MAX 1024u /* Transfer.sol */
 #define LIFETIME_DEFAULT_S (UINT64_C(30) * 86400u)
 /* Of an order: its filler loses the fill if the transfer goes back. */
 #define LIFETIME_FAST_S (UINT64_C(365) * 86400u)
@@ -21,7 +20,7 @@ struct transfer {
     struct td_addr to, l2_bridge;
     uint64_t destination, lifetime_s;
     uint64_t deadline; /* 0: an earlier run has chosen it */
-    uint8_t message[MESSAGE_BYTES_MAX];
+    uint8_t message[NODE_TRANSFER_MESSAGE_BYTES_MAX];
     size_t message_len;
     struct l1_rpc *there; /* a node of the destination, or NULL */
 };
@@ -42,7 +41,7 @@ static bool read_message(struct l1_session *s, struct transfer *t)
         t->message_len = 0;
     return t->message_len > 0 ||
            session_fail(s, NODE_EXIT_USAGE, "--message takes 1 to %u bytes: text, or hex behind 0x",
-                        MESSAGE_BYTES_MAX);
+                        NODE_TRANSFER_MESSAGE_BYTES_MAX);
 }
 
 static bool read_options(struct l1_session *s, struct transfer *t)
@@ -183,18 +182,17 @@ static bool make_call(struct l1_session *s, struct transfer *t, const struct td_
 static bool confirm_own(struct l1_session *s, const struct transfer *t, struct bridge_sent *sent,
                         const json_t *answer)
 {
-    sent->terms = (struct abi_l2_bridge_transfer_sent_event){
-        .destination = t->destination,
-        .token = t->asset.token,
-        .sender = s->account,
-        .recipient = t->to,
-        .amount = t->amount,
-        .total = sent->terms.total,
-        .deadline = t->deadline != 0 ? t->deadline : sent->terms.deadline};
+    sent->terms =
+        (struct node_transfer){.destination = t->destination,
+                               .token = t->asset.token,
+                               .sender = s->account,
+                               .recipient = t->to,
+                               .amount = t->amount,
+                               .total = sent->terms.total,
+                               .deadline = t->deadline != 0 ? t->deadline : sent->terms.deadline};
     return bridge_sent_confirm(s, sent, &t->l2_bridge, answer) &&
            (!sent->confirmed ||
-            (sent->message.len == t->message_len &&
-             memcmp(sent->message.ptr, t->message, t->message_len) == 0) ||
+            td_bytes_eq(sent->terms.message, td_bytes_of(t->message, t->message_len)) ||
             session_bad_answer(s, "tandem_getTransfer"));
 }
 

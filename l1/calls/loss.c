@@ -13,12 +13,6 @@
 
 #define WORD 32u
 #define PADDING (WORD - TD_ADDR_BYTES)
-/* In the payload of a transfer between chains (Transfer.sol). */
-#define TRANSFER_TAG 0x04u
-#define TRANSFER_TOKEN_AT 9u
-#define TRANSFER_AMOUNT_AT 29u
-#define TRANSFER_RECIPIENT_AT 113u
-#define TRANSFER_MESSAGE_AT 141u
 /* How far behind a transfer its reason is sought, which keeps the work linear.  The contracts need
  * four logs, and the rest is for what a wrapped token logs by itself. */
 #define LOOKAHEAD_LOGS 256u
@@ -152,22 +146,9 @@ bool node_loss_at_twin(struct node_loss *out, const struct td_addr *l2_bridge,
 
 /* ---- transfers between chains */
 
-/* Sets token, recipient, amount and message, which borrows the payload. */
-static bool read_transfer(struct abi_l2_bridge_send_args *out, struct td_bytes payload)
-{
-    if (payload.len < TRANSFER_MESSAGE_AT || payload.ptr[0] != TRANSFER_TAG)
-        return false;
-    memcpy(out->token.b, payload.ptr + TRANSFER_TOKEN_AT, TD_ADDR_BYTES);
-    td_wei_decode(&out->amount, payload.ptr + TRANSFER_AMOUNT_AT);
-    memcpy(out->recipient.b, payload.ptr + TRANSFER_RECIPIENT_AT, TD_ADDR_BYTES);
-    out->message =
-        td_bytes_of(payload.ptr + TRANSFER_MESSAGE_AT, payload.len - TRANSFER_MESSAGE_AT);
-    return true;
-}
-
 /* Whether the transfer is an order; *out then has all but its chains and its sender. */
 static bool order_of(struct abi_order *out, const struct node_l1_contracts *c,
-                     const struct abi_l2_bridge_send_args *transfer)
+                     const struct node_transfer *transfer)
 {
     *out = (struct abi_order){.token = transfer->token, .amount = transfer->amount};
     return is(&transfer->recipient, &c->advance) && node_order_read_message(out, transfer->message);
@@ -177,9 +158,9 @@ static bool order_of(struct abi_order *out, const struct node_l1_contracts *c,
 bool node_loss_of_delivery(struct node_loss *out, const struct node_l1_contracts *contracts,
                            struct td_bytes payload, const struct td_addr *redirect)
 {
-    struct abi_l2_bridge_send_args t;
+    struct node_transfer t;
     struct abi_order order;
-    if (!read_transfer(&t, payload))
+    if (!node_transfer_read(&t, payload))
         return false;
     const struct td_addr *to = redirect != NULL                  ? redirect
                                : order_of(&order, contracts, &t) ? &order.recipient
@@ -321,7 +302,11 @@ static bool loses_at_l2_bridge(struct node_loss *out, const struct node_loss_cha
     struct abi_l2_bridge_deliver_args deliver;
     struct abi_l2_bridge_deliver_to_args redirect;
     const bool sends = abi_l2_bridge_send_decode(&send, data);
-    if (sends && order_of(&order, &chain->l1, &send))
+    if (sends && order_of(&order, &chain->l1,
+                          &(struct node_transfer){.token = send.token,
+                                                  .amount = send.amount,
+                                                  .recipient = send.recipient,
+                                                  .message = send.message}))
         return node_loss_of_order(out, chain, &order, false);
     if (loses_to_recipient(out, chain, L2_BRIDGE, l2_bridge, data))
         return true;
@@ -541,13 +526,13 @@ static bool loses_by_message(struct node_loss *out, const struct node_loss_chain
 {
     const struct node_l1_contracts *c = &chain->l1;
     const struct td_addr sender = l1_abi_addr_of_word(&log->topic[1]);
-    struct abi_l2_bridge_send_args transfer;
+    struct node_transfer transfer;
     struct abi_order order;
     const struct td_bytes payload = node_order_logged_payload(log->data);
     if (is(&sender, &c->advance))
         return node_order_of_publication(&order, payload) &&
                node_loss_of_order(out, chain, &order, true);
-    if (!is(&sender, &c->l2_bridge) || !read_transfer(&transfer, payload))
+    if (!is(&sender, &c->l2_bridge) || !node_transfer_read(&transfer, payload))
         return false;
     return order_of(&order, c, &transfer) ? node_loss_of_order(out, chain, &order, false)
                                           : is_pinned(out, c, &transfer.recipient);

@@ -1,4 +1,4 @@
-# Addresses that follow from code, and orders.
+# Addresses that follow from code, transfers and orders.
 l1_pinned_code = []
 foreach name : ['Advance', 'Lockbox']
   l1_pinned_code += custom_target(input: '../../settlement/pinned' / name + '.hex', output: name + '.c',
@@ -6,7 +6,7 @@ foreach name : ['Advance', 'Lockbox']
               '@OUTPUT@'])
 endforeach
 l1_pinned = declare_dependency(dependencies: l1,
-  link_with: static_library('l1_pinned', 'create2.c', 'order.c', 'pinned.c', l1_pinned_code,
+  link_with: static_library('l1_pinned', 'create2.c', 'order.c', 'pinned.c', 'transfer.c', l1_pinned_code,
     include_directories: root, dependencies: l1, c_args: command_args))
 
 # Calls and events of the chain's contracts.

@@ -3,7 +3,6 @@
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
 
-#define TRANSFER_TAG 0x04u
 #define ESCROW_TEMPLATE_NONCE 1u
 
 struct td_hash node_order_id(const struct abi_order *order)
@@ -35,15 +34,6 @@ void node_order_message(uint8_t out[NODE_ORDER_MESSAGE_BYTES], const struct abi_
     TD_ASSERT(w.err == TD_OK && w.len == NODE_ORDER_MESSAGE_BYTES);
 }
 
-static struct td_wei get_wei(struct td_reader *r)
-{
-    uint8_t bytes[TD_WEI_BYTES];
-    struct td_wei out;
-    td_get_bytes(r, bytes, sizeof bytes);
-    td_wei_decode(&out, bytes);
-    return out;
-}
-
 bool node_order_read_message(struct abi_order *out, struct td_bytes message)
 {
     struct td_reader r;
@@ -51,7 +41,7 @@ bool node_order_read_message(struct abi_order *out, struct td_bytes message)
         return false;
     td_reader_init(&r, message.ptr, message.len);
     td_get_addr(&r, &out->recipient);
-    out->fee = get_wei(&r);
+    td_wei_decode(&out->fee, td_get_view(&r, TD_WEI_BYTES).ptr);
     out->fill_by = td_get_u64(&r);
     td_get_hash(&r, &out->salt);
     return true;
@@ -69,20 +59,16 @@ struct td_bytes node_order_logged_payload(struct td_bytes data)
 bool node_order_of_transfer(struct abi_order *out, uint64_t *deadline, uint64_t source,
                             const struct td_addr *advance, struct td_bytes payload)
 {
-    struct td_reader r;
-    struct td_addr to;
-    *out = (struct abi_order){.source = source};
-    td_reader_init(&r, payload.ptr, payload.len);
-    const uint8_t tag = td_get_u8(&r);
-    out->destination = td_get_u64(&r);
-    td_get_addr(&r, &out->token);
-    out->amount = get_wei(&r);
-    (void)get_wei(&r); /* the running total */
-    td_get_addr(&r, &out->sender);
-    td_get_addr(&r, &to);
-    *deadline = td_get_u64(&r);
-    return r.err == TD_OK && tag == TRANSFER_TAG && td_addr_eq(&to, advance) &&
-           node_order_read_message(out, td_get_view(&r, td_reader_left(&r)));
+    struct node_transfer t;
+    if (!node_transfer_read(&t, payload))
+        return false;
+    *out = (struct abi_order){.source = source,
+                              .destination = t.destination,
+                              .sender = t.sender,
+                              .token = t.token,
+                              .amount = t.amount};
+    *deadline = t.deadline;
+    return td_addr_eq(&t.recipient, advance) && node_order_read_message(out, t.message);
 }
 
 bool node_order_of_publication(struct abi_order *out, struct td_bytes payload)

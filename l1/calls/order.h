@@ -4,6 +4,7 @@
 #pragma once
 
 #include "l1/calls/pinned.h"
+#include "l1/calls/transfer.h"
 #include "settlement/bindings.h"
 
 /* The message of a fast transfer: recipient 20 | fee 32 | fillBy 8 | salt 32. */

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "l1/calls/calls.h"
+#include "l1/calls/transfer.h"
 #include "l1/format/values.h"
 
 /* An upper bound on the data of a relay's request with up to 16 roots, for its fee. */
@@ -11,7 +12,7 @@
 /* A message, with the bytes that its payload borrows. */
 struct bridge_message {
     struct abi_message abi;
-    uint8_t payload[141u + 1024u]; /* the longest, a transfer's (Transfer.sol) */
+    uint8_t payload[NODE_TRANSFER_HEAD_BYTES + NODE_TRANSFER_MESSAGE_BYTES_MAX]; /* the longest */
 };
 
 /* Fills the payload and path from the "proof" in an answer of tandem_getTransfer or

@@ -13,9 +13,6 @@
 #define LIST_BLOCKS_MAX 20000u
 #define LIST_ITEMS_MAX 256u
 
-#define TRANSFER_HEAD_BYTES 141u
-#define TRANSFER_RECIPIENT 113u /* its offset */
-
 enum kind { OTHER, ETHER, FAILURE, TOKEN, TRANSFER, INTRODUCTION }; /* a message's first byte */
 
 /* What keep_contracts has left for the worker. */
@@ -41,12 +38,12 @@ static enum kind kind_of(const struct node_rpc_message *m, const struct td_addr 
 
 static enum kind transfer_kind_of(const struct node_rpc_message *m, const struct td_addr *l2_bridge)
 {
-    const size_t len = m->payload.len;
+    struct node_transfer transfer;
     if (!td_addr_eq(&m->sender, l2_bridge))
         return OTHER;
-    if (len >= TRANSFER_HEAD_BYTES && m->payload.ptr[0] == TRANSFER)
+    if (node_transfer_read(&transfer, m->payload))
         return TRANSFER;
-    return len == 1u && m->payload.ptr[0] == INTRODUCTION ? INTRODUCTION : OTHER;
+    return m->payload.len == 1u && m->payload.ptr[0] == INTRODUCTION ? INTRODUCTION : OTHER;
 }
 
 static void put_wei(struct node_text *t, const char *name, const struct td_wei *amount)
@@ -72,21 +69,16 @@ static void put_token(struct node_text *t, const struct td_addr *token)
         node_text_hex(t, token->b, TD_ADDR_BYTES);
 }
 
-static void put_transfer(struct node_text *t, struct td_bytes payload)
+static void put_transfer(struct node_text *t, const struct node_transfer *x)
 {
-    struct td_reader r;
-    struct td_addr token;
-    td_reader_init(&r, payload.ptr + 1, payload.len - 1u);
-    node_text_put_quantity(t, "destination", td_get_u64(&r));
-    td_get_addr(&r, &token);
-    put_token(t, &token);
-    put_amount(t, "amount", td_get_view(&r, TD_WEI_BYTES).ptr);
-    put_amount(t, "total", td_get_view(&r, TD_WEI_BYTES).ptr);
-    node_text_put_hex(t, "from", td_get_view(&r, TD_ADDR_BYTES).ptr, TD_ADDR_BYTES);
-    node_text_put_hex(t, "to", td_get_view(&r, TD_ADDR_BYTES).ptr, TD_ADDR_BYTES);
-    node_text_put_quantity(t, "deadline", td_get_u64(&r));
-    node_text_put_hex(t, "message", payload.ptr + TRANSFER_HEAD_BYTES,
-                      payload.len - TRANSFER_HEAD_BYTES);
+    node_text_put_quantity(t, "destination", x->destination);
+    put_token(t, &x->token);
+    put_wei(t, "amount", &x->amount);
+    put_wei(t, "total", &x->total);
+    node_text_put_hex(t, "from", x->sender.b, TD_ADDR_BYTES);
+    node_text_put_hex(t, "to", x->recipient.b, TD_ADDR_BYTES);
+    node_text_put_quantity(t, "deadline", x->deadline);
+    node_text_put_hex(t, "message", x->message.ptr, x->message.len);
 }
 
 /* Of ETHER and TOKEN, which end in recipient and amount. */
@@ -142,9 +134,10 @@ static void put_summary(struct node_rpc_call *c, const struct node_rpc_message *
                                         "token",   "transfer", "introduction"};
     struct node_text *t = &c->out;
     struct abi_order order;
+    struct node_transfer transfer;
     node_text_put_string(t, "type", NAMES[kind]);
-    if (kind == TRANSFER)
-        put_transfer(t, m->payload);
+    if (kind == TRANSFER && node_transfer_read(&transfer, m->payload))
+        put_transfer(t, &transfer);
     if (kind == FAILURE)
         node_text_put_hex(t, "entryHash", m->payload.ptr + 1, TD_HASH_BYTES);
     if (kind == TOKEN) { /* which only the L2 bridge sends */
@@ -287,11 +280,10 @@ struct listing {
 
 static bool is_for(const struct node_rpc_message *m, enum kind kind, const struct td_addr *to)
 {
-    if (kind == FAILURE || kind == INTRODUCTION)
-        return false;
-    const uint8_t *recipient =
-        kind == TRANSFER ? m->payload.ptr + TRANSFER_RECIPIENT : recipient_of(m);
-    return memcmp(recipient, to->b, TD_ADDR_BYTES) == 0;
+    struct node_transfer transfer;
+    if (kind == TRANSFER)
+        return node_transfer_read(&transfer, m->payload) && td_addr_eq(&transfer.recipient, to);
+    return (kind == ETHER || kind == TOKEN) && memcmp(recipient_of(m), to->b, TD_ADDR_BYTES) == 0;
 }
 
 /* `to` never matches an order's recipient: a client that knows no orders would take the claim to an
