@@ -167,10 +167,19 @@ bool bridge_prepare_token_deposit(struct l1_session *s);
 /* Computes the ether to send with Bridge.depositToken. */
 bool bridge_token_deposit_fee(struct l1_session *s, struct td_wei *out);
 
-/* ---- withdraw.c */
+/* ---- outcome.c */
 
+/* Whether the word of every node that the command uses counts. */
+bool bridge_trusts_nodes(const struct l1_session *s);
+/* Puts `status`, or unless it is sure "unconfirmed", with `status` as `nodeSays`. */
+void bridge_put_outcome(json_t *report, bool is_sure, const char *status);
+__attribute__((format(printf, 3, 4))) void bridge_say_outcome(struct l1_session *s, bool is_sure,
+                                                              const char *format, ...);
 /* Ends a command whose last step has run on L2, and puts that step into s->result. */
 void bridge_executed(struct l1_session *s, const struct session_step *step);
+
+/* ---- withdraw.c */
+
 /* The sender's; it fails for a token that is not on L2. */
 bool bridge_balance_on_l2(struct l1_session *s, const struct bridge_asset *asset,
                           struct td_wei *out);

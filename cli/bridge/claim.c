@@ -13,7 +13,8 @@
 
 struct claim {
     const struct bridge_entry *entry;
-    bool listed; /* found without a hash, so any stranger may have sent it */
+    bool listed;  /* found without a hash, so any stranger may have sent it */
+    bool is_sure; /* that it is the one that was asked for, since L1 knows no transaction's hash */
     bool redirects;
     struct td_addr to; /* if it redirects */
     bool closed;       /* its batch is: `message` is known */
@@ -103,6 +104,9 @@ static bool pays_as_described(const struct claim *c)
     uint8_t payment[2u * TD_ADDR_BYTES + TD_WEI_BYTES];
     const struct td_bytes payload = c->message.abi.payload;
     const size_t skipped = td_addr_is_zero(&c->asset.token) ? TD_ADDR_BYTES : 0;
+    if (c->entry != NULL)
+        return payload.len == 1u + TD_HASH_BYTES &&
+               memcmp(payload.ptr + 1, c->entry->hash.b, TD_HASH_BYTES) == 0;
     memcpy(payment, c->asset.token.b, TD_ADDR_BYTES);
     memcpy(payment + TD_ADDR_BYTES, c->payee.b, TD_ADDR_BYTES);
     td_wei_encode(payment + sizeof payment - TD_WEI_BYTES, &c->value);
@@ -118,10 +122,9 @@ static bool fetch(struct l1_session *s, struct claim *c, const char *params, boo
         return false;
     if (answer == NULL)
         return session_fail(s, NODE_EXIT_CHECK_FAILED, "the L2 node no longer has this message");
-    const bool good =
-        (decode_proof(c, answer) || session_bad_answer(s, METHOD)) &&
-        (!first || describe(s, c, answer)) &&
-        (!c->closed || c->entry != NULL || pays_as_described(c) || session_bad_answer(s, METHOD));
+    const bool good = (decode_proof(c, answer) || session_bad_answer(s, METHOD)) &&
+                      (!first || describe(s, c, answer)) &&
+                      (!c->closed || pays_as_described(c) || session_bad_answer(s, METHOD));
     json_decref(answer);
     session_put_number(c->report, "batch", c->batch);
     session_put_number(c->report, "index", c->index);
@@ -248,8 +251,8 @@ static bool paid_by_another(struct l1_session *s, struct claim *c)
         snprintf(c->awaited, sizeof c->awaited, "L1 to confirm an earlier claim of it");
         return true;
     }
-    session_put_text(c->report, "status", "already claimed");
-    session_say(s, "it has been paid already");
+    bridge_put_outcome(c->report, c->is_sure, "already claimed");
+    bridge_say_outcome(s, c->is_sure, "it has been paid already");
     return true;
 }
 
@@ -323,9 +326,10 @@ static bool find_due(struct l1_session *s, struct claim *c, bool *filled)
     if (!*filled)
         return true;
     td_addr_print(filler, &record.payee);
-    session_put_text(c->report, "status", "filled");
-    session_say(s, "the filler %s has paid the recipient %s, so the withdrawal is the filler's",
-                filler, bridge_amount_print(amount, &c->asset, &net));
+    bridge_put_outcome(c->report, c->is_sure, "filled");
+    bridge_say_outcome(s, c->is_sure,
+                       "the filler %s has paid the recipient %s, so the withdrawal is the filler's",
+                       filler, bridge_amount_print(amount, &c->asset, &net));
     if (c->redirects)
         node_cli_warn(s->cli, s->err, "it was filled earlier, so --to changes nothing");
     return true;
@@ -405,6 +409,7 @@ static bool collect(struct l1_session *s, const char *params, const struct bridg
 {
     struct claim c = {.entry = entry,
                       .listed = listed,
+                      .is_sure = listed || entry != NULL || bridge_trusts_nodes(s),
                       .redirects = bridge_options(s)->to != NULL,
                       .report = json_object()};
     if (json_array_append_new(json_object_get(s->result, "claims"), c.report) != 0)

@@ -11,6 +11,7 @@
     "  --contract ADDR  the chain on L1; else that of the home, or of an L2 node on loopback\n"    \
     "  --gas-limit N    of a request's call on L2; else it is estimated\n"                         \
     "  --max-fee AMOUNT the most that a request may cost (0.05ether)\n"                            \
+    "  --trust-nodes    take remote nodes' word for an outcome; else it is unconfirmed\n"          \
     "  --no-wait        wait only for this command's own transaction\n"                            \
     "  --again HASH     pay once more, after an earlier run has sent HASH and not reported it\n\n" \
     "An interrupted command continues when it is run again.\n"                                     \
@@ -47,7 +48,7 @@ static const char WITHDRAW_USAGE[] =
     "Starts moving ether or tokens to L1, where `tandem bridge claim` collects them.\n\n" FAST
     "  --force          send it as a request on L1; --max-fee then bounds that request's fee\n"
     "  --gas-limit N    with --force, of that request's call; else it is estimated\n" TRUST
-    "  --token, --to, --sender, --l1, --rpc, --contract, --no-wait, --again  as for "
+    "  --token, --to, --sender, --l1, --rpc, --contract, --trust-nodes, --no-wait, --again  as for "
     "`tandem bridge`";
 
 static const char TRANSFER_USAGE[] =
@@ -59,7 +60,7 @@ static const char TRANSFER_USAGE[] =
     "  --valid-for TIME  after that, it comes back if it is not delivered; bare: seconds (30d)\n"
     "  --destination-rpc URL  a node of that chain: wait until it is delivered; --fast needs "
     "it\n" FAST TRUST
-    "  --token, --to, --sender, --l1, --rpc, --contract, --no-wait, --again  as for "
+    "  --token, --to, --sender, --l1, --rpc, --contract, --trust-nodes, --no-wait, --again  as for "
     "`tandem bridge`";
 
 static const char DELIVER_USAGE[] =
@@ -70,7 +71,7 @@ static const char DELIVER_USAGE[] =
     "  --destination-rpc URL  a node of the transfer's destination; --rpc is one of its source\n"
     "  --to ADDR        redirect the return; only the account to which it returns may\n"
     "  --no-wait        do what is possible now; run it again to continue\n"
-    "  --sender, --l1, --rpc, --contract, --max-fee  as for `tandem bridge`";
+    "  --sender, --l1, --rpc, --contract, --trust-nodes, --max-fee  as for `tandem bridge`";
 
 static const char LOCKBOX_USAGE[] =
     "usage: tandem bridge export --token ADDR | wrap AMOUNT --token ADDR | unwrap AMOUNT --token "
@@ -80,7 +81,8 @@ static const char LOCKBOX_USAGE[] =
     "  wrap    lock the token, and get as much of the mirror on this chain\n"
     "  unwrap  give the mirror back, and unlock the token\n\n"
     "  --token ADDR     the token's address on this chain, or its mirror's on L1 or L2\n"
-    "  --sender, --l1, --rpc, --contract, --max-fee, --no-wait, --again  as for `tandem bridge`";
+    "  --sender, --l1, --rpc, --contract, --trust-nodes, --max-fee, --no-wait, --again  as for "
+    "`tandem bridge`";
 
 static const char FORCE_USAGE[] =
     "usage: tandem force SIGNED_TRANSACTION | --to ADDR [--value AMOUNT] [--data HEX]\n\n"
@@ -93,10 +95,10 @@ static const char VOLITION_USAGE[] =
     "  in   move ether (1.5ether) or tokens (12.5) on L2 into their off-chain twin\n"
     "  out  move them back to the ordinary balance\n\n"
     "  --token ADDR     an ERC-20 token, by its address on L1 or L2; else ether\n"
-    "  --sender, --l1, --rpc, --contract, --again  as for `tandem bridge`";
+    "  --sender, --l1, --rpc, --contract, --trust-nodes, --again  as for `tandem bridge`";
 
 /* Flags beyond the first COMMON_FLAGS are named in `flags`. */
-#define COMMON_FLAGS 6u
+#define COMMON_FLAGS 7u
 static const struct {
     const char *name, *usage, *flags;
     size_t words_min;
@@ -132,6 +134,7 @@ static int dispatch(enum node_bridge_command command, FILE *out, FILE *err, int 
                                     {"--contract", NULL, &o.session.contract},
                                     {"--to", NULL, &o.to},
                                     {"--no-wait", &o.session.no_wait, NULL},
+                                    {"--trust-nodes", &o.session.trust_nodes, NULL},
                                     {"--token", NULL, &o.token},
                                     {"--force", &o.force, NULL},
                                     {"--value", NULL, &o.value},

@@ -159,7 +159,8 @@ static bool explain_order(struct l1_session *s, const struct crossing *c)
     }
     td_addr_print(filler, &record.payee);
     session_put_address(c->report, "filler", &record.payee);
-    session_say(s, "the filler %s has paid the recipient, and the delivery repays it", filler);
+    bridge_say_outcome(s, bridge_trusts_nodes(s),
+                       "the filler %s has paid the recipient, and the delivery repays it", filler);
     return true;
 }
 
@@ -291,19 +292,21 @@ static bool conclude(struct l1_session *s, const struct route *r, const struct c
 {
     const struct route home = {r->destination, r->source, r->l2_bridge, r->redirect, !r->back};
     const bool own = json_object_get(c->report, "l2Transaction") != NULL;
+    const bool is_sure = bridge_trusts_nodes(s);
     struct td_hash tx;
-    session_put_text(c->report, "status", action == DELIVERED ? "delivered" : "returned");
+    bridge_put_outcome(c->report, is_sure, action == DELIVERED ? "delivered" : "returned");
     if (action == DELIVERED) {
-        session_say(s, "%s on chain %" PRIu64, own ? "delivered" : "it is delivered already",
-                    r->destination.id);
+        bridge_say_outcome(s, is_sure, "%s on chain %" PRIu64,
+                           own ? "delivered" : "it is delivered already", r->destination.id);
         if (!own && r->redirect != NULL)
             node_cli_warn(s->cli, s->err, "it was delivered earlier, so --to changes nothing");
         return true;
     }
-    session_put_text(s->result, "status", "returned");
+    bridge_put_outcome(s->result, is_sure, "returned");
     (void)json_object_del(c->report, "arrives");
-    session_say(s, "it was not delivered before its deadline, and goes back to chain %" PRIu64,
-                r->source.id);
+    bridge_say_outcome(s, is_sure,
+                       "it was not delivered before its deadline, and goes back to chain %" PRIu64,
+                       r->source.id);
     /* A message without value ends here. */
     return td_wei_is_zero(&c->sent.terms.amount) ||
            (find_return(s, r, c, &tx) && deliver_all(s, &home, &tx, &c->sent.terms.sender));
@@ -418,7 +421,7 @@ static bool run(struct l1_session *s, struct route *r)
                                 false};
     const bool done = deliver_all(s, &named, &tx, NULL);
     if (done && json_object_get(s->result, "status") == NULL)
-        session_put_text(s->result, "status", "delivered");
+        bridge_put_outcome(s->result, bridge_trusts_nodes(s), "delivered");
     if (!done && s->code != NODE_EXIT_OK)
         (void)json_object_del(s->result, "status");
     if (done)

@@ -3,7 +3,9 @@
 #include <string.h>
 
 #include "base/core/keccak.h"
+#include "base/host/mem.h"
 #include "cli/bridge/bridge_internal.h"
+#include "executor/tx.h"
 
 #define FILL_SECONDS 600u
 
@@ -206,17 +208,40 @@ bool bridge_order_prepare(struct l1_session *s, struct bridge_order *o)
 
 /* ---- afterwards */
 
-/* Takes from the node's order what only an earlier run knew, its fee and its time.  In all else it
- * must be this one, or another's fill would be reported. */
-static bool adopt(struct l1_session *s, struct bridge_order *o, const struct abi_order *shown)
+static bool read_call(struct abi_order *out, struct td_bytes data)
 {
-    if (o->terms.fill_by == 0) {
-        name_run(s, &o->terms);
-        o->terms.fee = shown->fee;
-        o->terms.fill_by = shown->fill_by;
-    }
-    const struct td_hash own = node_order_id(&o->terms), id = node_order_id(shown);
-    return td_hash_eq(&own, &id);
+    struct abi_advance_withdraw_args withdraw;
+    struct abi_l2_bridge_send_args send;
+    if (!abi_advance_withdraw_decode(&withdraw, data))
+        return abi_l2_bridge_send_decode(&send, data) && node_order_read_message(out, send.message);
+    *out = withdraw.order;
+    return true;
+}
+
+/* Only an earlier run knew the order's fee and time.  The sender's signature vouches for them, and
+ * the salt for the run. */
+static bool recall_terms(struct l1_session *s, struct abi_order *terms, const char *hash)
+{
+    uint8_t raw[SESSION_CALLDATA_BYTES];
+    struct abi_order sent = {};
+    struct td_arena arena;
+    struct exec_tx tx;
+    size_t len;
+    json_t *answer;
+    if (!session_ask(s, &answer, NULL, "eth_getRawTransactionByHash", "[\"%s\"]", hash))
+        return false;
+    bool good = session_get_bytes(raw, sizeof raw, &len, answer);
+    json_decref(answer);
+    if (td_mem_arena_new(&arena, EXEC_TX_ARENA_BYTES(sizeof raw)) != TD_OK)
+        return session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
+    name_run(s, terms);
+    good = good && exec_tx_decode(&tx, &arena, td_bytes_of(raw, len), s->chain_id) == EXEC_TX_OK &&
+           exec_tx_recover(&tx) == EXEC_TX_OK && td_addr_eq(&tx.sender, &s->account) &&
+           read_call(&sent, tx.data) && td_hash_eq(&sent.salt, &terms->salt);
+    td_mem_arena_free(&arena);
+    terms->fee = sent.fee;
+    terms->fill_by = sent.fill_by;
+    return good || session_bad_answer(s, "eth_getRawTransactionByHash");
 }
 
 static bool read_sent(struct l1_session *s, struct bridge_order *o, const struct td_hash *tx)
@@ -224,19 +249,20 @@ static bool read_sent(struct l1_session *s, struct bridge_order *o, const struct
     const char *method = is_withdrawal(s, o) ? "tandem_getWithdrawal" : "tandem_getTransfer";
     char hash[TD_HASH_TEXT_BYTES];
     uint64_t batch, index;
-    struct abi_order shown;
+    struct abi_order shown = {};
     json_t *item;
     td_hash_print(hash, tx);
-    if (!need_orders(s) || !session_ask(s, &item, NULL, method, "[\"%s\"]", hash))
+    if (!need_orders(s) || (o->terms.fill_by == 0 && !recall_terms(s, &o->terms, hash)) ||
+        !session_ask(s, &item, NULL, method, "[\"%s\"]", hash))
         return false;
-    const bool good = bridge_order_read(&shown, item) && adopt(s, o, &shown) &&
+    const bool good = bridge_order_read(&shown, item) &&
                       session_get_number(&batch, item, "batch") &&
                       session_get_number(&index, item, "index");
     json_decref(item);
-    if (!good)
-        return session_bad_answer(s, method);
     const struct td_wei arrives = bridge_order_net(&o->terms);
-    const struct td_hash id = node_order_id(&o->terms);
+    const struct td_hash id = node_order_id(&o->terms), named = node_order_id(&shown);
+    if (!good || !td_hash_eq(&id, &named)) /* another's fill would be reported */
+        return session_bad_answer(s, method);
     session_put_number(s->result, "batch", batch);
     session_put_number(s->result, "index", index);
     session_put_hash(s->result, "order", &id);
@@ -251,20 +277,24 @@ static void report(struct l1_session *s, const struct bridge_order *o,
 {
     char amount[BRIDGE_AMOUNT_BYTES], filler[TD_ADDR_TEXT_BYTES];
     const struct td_wei net = bridge_order_net(&o->terms);
+    /* L1 knows a withdrawal's fill by the id that this command has computed. */
+    const bool is_sure =
+        is_withdrawal(s, o) || session_trusts(s, bridge_options(s)->destination_rpc);
     if (!td_addr_is_zero(&record->payee)) {
         td_addr_print(filler, &record->payee);
-        session_put_text(s->result, "status", "filled");
+        bridge_put_outcome(s->result, is_sure, "filled");
         session_put_address(s->result, "filler", &record->payee);
-        session_say(s, "filled: %s has paid the recipient %s", filler,
-                    bridge_amount_print(amount, o->asset, &net));
+        bridge_say_outcome(s, is_sure, "filled: %s has paid the recipient %s", filler,
+                           bridge_amount_print(amount, o->asset, &net));
     } else if (record->settled) {
-        session_put_text(s->result, "status", "delivered");
-        session_say(s, "delivered: the recipient has been paid");
+        bridge_put_outcome(s->result, is_sure, "delivered");
+        bridge_say_outcome(s, is_sure, "delivered: the recipient has been paid");
     } else if (late) {
-        session_put_text(s->result, "status", "unfilled");
-        session_put_amount(s->result, "arrives", &o->terms.amount);
-        session_say(s, "nobody has filled it, so the recipient gets the whole amount at the "
-                       "standard time");
+        bridge_put_outcome(s->result, is_sure, "unfilled");
+        session_put_amount(s->result, "arrives", is_sure ? &o->terms.amount : &net);
+        bridge_say_outcome(s, is_sure,
+                           "nobody has filled it, so the recipient gets the whole amount at the "
+                           "standard time");
     }
 }
 

@@ -188,10 +188,15 @@ static bool report_outcome(struct l1_session *s, const struct bridge_entry *entr
     uint64_t height;
     if (status == NULL)
         return session_bad_answer(s, "tandem_getRequest");
-    session_end(s);
-    session_put_text(s->result, "status", status);
+    /* After an invented failure, the same command must not pay again. */
+    const bool is_sure = bridge_trusts_nodes(s);
+    if (is_sure || strcmp(status, "executed") == 0 ||
+        json_object_get(answer, "blockNumber") == NULL)
+        session_end(s);
+    bridge_put_outcome(s->result, is_sure, status);
     if (!session_get_number(&height, answer, "blockNumber")) {
-        session_say(s, "L2 has consumed it, in a block that this node does not keep");
+        bridge_say_outcome(s, is_sure,
+                           "L2 has consumed it, in a block that this node does not keep");
         return true;
     }
     session_put_number(s->result, "l2Block", height);
@@ -202,9 +207,11 @@ static bool report_outcome(struct l1_session *s, const struct bridge_entry *entr
         session_say(s, "its block and its receipt name it %s", text);
     }
     if (strcmp(status, "executed") == 0) {
-        session_say(s, "executed in block %" PRIu64 " of L2", height);
+        bridge_say_outcome(s, is_sure, "executed in block %" PRIu64 " of L2", height);
         return true;
     }
+    if (!is_sure)
+        bridge_say_outcome(s, false, "it has not succeeded");
     if (json_is_true(json_object_get(answer, "refundable")))
         return session_fail(s, NODE_EXIT_CHECK_FAILED,
                             "it failed in block %" PRIu64 " of L2, and nothing was minted\n"

@@ -196,9 +196,11 @@ static bool confirm_own(struct l1_session *s, const struct transfer *t, struct b
             session_bad_answer(s, "tandem_getTransfer"));
 }
 
-/* One look at both chains.  `awaited` stays empty once the transfer is finished. */
+/* One look at both chains.  `awaited` stays empty once the transfer is finished, and *status gets
+ * its outcome. */
 static bool poll_transfer(struct l1_session *s, const struct transfer *t, const char *tx,
-                          const json_t *answer, char awaited[SESSION_LINE_BYTES])
+                          const json_t *answer, char awaited[SESSION_LINE_BYTES],
+                          const char **status)
 {
     struct bridge_sent sent;
     uint8_t outcome;
@@ -214,7 +216,7 @@ static bool poll_transfer(struct l1_session *s, const struct transfer *t, const 
         (outcome != 0 && !confirm_own(s, t, &sent, answer)))
         return false;
     if (sent.confirmed)
-        session_put_text(s->result, "status", outcome == 1 ? "delivered" : "returned");
+        *status = outcome == 1 ? "delivered" : "returned";
     else if (outcome == 0 && session_is(answer, "stage", "finalized"))
         snprintf(awaited, SESSION_LINE_BYTES, "a relayer, or `tandem bridge deliver %s`", tx);
     else
@@ -225,6 +227,8 @@ static bool poll_transfer(struct l1_session *s, const struct transfer *t, const 
 static bool follow(struct l1_session *s, const struct transfer *t, const struct session_step *step)
 {
     char tx[TD_HASH_TEXT_BYTES];
+    const char *status = NULL;
+    const bool is_sure = bridge_trusts_nodes(s);
     td_hash_print(tx, &step->tx);
     session_put_text(s->result, "status", "sent");
     session_put_hash(s->result, "l2Transaction", &step->tx);
@@ -233,7 +237,7 @@ static bool follow(struct l1_session *s, const struct transfer *t, const struct 
         json_t *answer;
         if (!session_ask(s, &answer, NULL, "tandem_getTransfer", "[\"%s\"]", tx))
             return false;
-        const bool good = poll_transfer(s, t, tx, answer, awaited);
+        const bool good = poll_transfer(s, t, tx, answer, awaited, &status);
         json_decref(answer);
         if (!good)
             return false;
@@ -241,18 +245,22 @@ static bool follow(struct l1_session *s, const struct transfer *t, const struct 
             break;
         session_wait(s, "%s", awaited);
     }
-    session_end(s);
-    if (session_is(s->result, "status", "returned"))
-        return session_fail(
-            s, NODE_EXIT_CHECK_FAILED,
-            "it was not delivered before its deadline\nIts value is on the way back "
-            "to the sender");
-    session_say(
-        s, "%s",
-        session_is(s->result, "status", "sent")
-            ? "a relayer delivers it once its batch is settled, and so does `tandem bridge deliver`"
-            : "delivered");
-    return true;
+    if (status == NULL) {
+        session_end(s);
+        session_say(
+            s,
+            "a relayer delivers it once its batch is settled, and so does `tandem bridge deliver`");
+        return true;
+    }
+    const bool has_arrived = strcmp(status, "delivered") == 0;
+    if (has_arrived || is_sure)
+        session_end(s);
+    bridge_put_outcome(s->result, is_sure, status);
+    bridge_say_outcome(s, is_sure, "%s", status);
+    return has_arrived ||
+           session_fail(s, NODE_EXIT_CHECK_FAILED,
+                        "it was not delivered before its deadline\nIts value is on the way back "
+                        "to the sender");
 }
 
 /* An earlier run's order needs no offer.  Should it revert, the empty call that would be its next

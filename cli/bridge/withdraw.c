@@ -64,14 +64,6 @@ static bool check_recipient(struct l1_session *s, const struct withdrawal *x)
                                  tries ? &x->amount : NULL);
 }
 
-void bridge_executed(struct l1_session *s, const struct session_step *step)
-{
-    session_end(s);
-    session_put_text(s->result, "status", "executed");
-    session_put_hash(s->result, "l2Transaction", &step->tx);
-    session_put_number(s->result, "l2Block", step->block);
-}
-
 static bool send_on_l2(struct l1_session *s, const struct withdrawal *x)
 {
     struct session_step step = {.name = NAME, .on_l2 = true, .call = x->call};

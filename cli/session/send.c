@@ -224,31 +224,38 @@ static bool succeeded(struct l1_session *s, const struct l1_txmgr *m, int code)
     return code == NODE_EXIT_OK;
 }
 
+static bool doubts_endpoint(const struct l1_session *s, const struct l1_txmgr *m)
+{
+    return m->config.l2_chain_id != 0 && !session_trusts(s, s->o->rpc);
+}
+
 /* A failure cannot hold the transaction back, and so ends the command after its step. */
 static void on_action(void *ctx, const struct l1_outbox_action *action, const char *key)
 {
-    const struct l1_txmgr *m = ctx;
+    struct l1_txmgr *m = ctx;
     struct l1_session *s = m->config.ctx;
     const size_t len = strlen(m->name);
     struct l1_progress p;
     if (action->kind == L1_DO_SEND && s->code == NODE_EXIT_OK && strncmp(key, m->name, len) == 0 &&
-        key[len] == ',' && l1_sender_get(m->sender, key, &p) == TD_OK)
+        key[len] == ',' && l1_sender_get(m->sender, key, &p) == TD_OK) {
         (void)note_sent(s, m->name, &p.tx);
+        m->keeps_nonce = doubts_endpoint(s, m);
+    }
 }
 
-static bool check_not_forgotten(struct l1_session *s, struct l1_txmgr *m, const char *name)
+static bool check_earlier_runs(struct l1_session *s, struct l1_txmgr *m, const char *name)
 {
     char key[STORE_OUTBOX_KEY_BYTES], hash[TD_HASH_TEXT_BYTES] = "";
     struct l1_progress p;
     snprintf(key, sizeof key, "%.59s, try 1", name);
-    if (l1_sender_get(m->sender, key, &p) != TD_E_NOTFOUND)
-        return true;
-    return recall_sent(s, name, hash) &&
-           (hash[0] == '\0' ||
-            session_fail(s, NODE_EXIT_CHECK_FAILED,
-                         "nothing new is sent: an earlier run has sent this as %s, and the outbox "
-                         "has forgotten its outcome\nLook it up; to pay once more, add --again %s",
-                         hash, hash));
+    if (!recall_sent(s, name, hash))
+        return false;
+    m->keeps_nonce = hash[0] != '\0' && doubts_endpoint(s, m);
+    return hash[0] == '\0' || l1_sender_get(m->sender, key, &p) != TD_E_NOTFOUND ||
+           session_fail(s, NODE_EXIT_CHECK_FAILED,
+                        "nothing new is sent: an earlier run has sent this as %s, and the outbox "
+                        "has forgotten its outcome\nLook it up; to pay once more, add --again %s",
+                        hash, hash);
 }
 
 /* Fills `name` with what the keys of the step's tries begin with.  The caller closes *m in any
@@ -265,7 +272,7 @@ static bool open_step(struct l1_session *s, struct l1_txmgr *m, char name[NAME_B
                                            .trace = pays ? on_action : NULL,
                                            .ctx = s};
     snprintf(name, NAME_BYTES, "%s %.40s", s->run, step->name);
-    return succeeded(s, m, l1_txmgr_open(m, &config)) && (!pays || check_not_forgotten(s, m, name));
+    return succeeded(s, m, l1_txmgr_open(m, &config)) && (!pays || check_earlier_runs(s, m, name));
 }
 
 /* Fills `hash` with what --again takes for this try.  One without a receipt has none of its own. */

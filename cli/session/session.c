@@ -27,6 +27,11 @@ bool session_bad_answer(struct l1_session *s, const char *method)
                         method);
 }
 
+bool session_trusts(const struct l1_session *s, const char *url)
+{
+    return s->o->trust_nodes || url == NULL || node_http_is_loopback(url);
+}
+
 bool session_address_option(struct l1_session *s, const char *name, const char *text,
                             struct td_addr *out)
 {
@@ -226,7 +231,7 @@ static bool find_chain(struct l1_session *s, uint64_t *l1_chain_id)
             node_genesis_free(g);
         }
         free(g);
-    } else if (s->o->rpc != NULL && !node_http_is_loopback(s->o->rpc)) {
+    } else if (!session_trusts(s, s->o->rpc)) {
         return session_fail(s, NODE_EXIT_USAGE,
                             "a remote node is not trusted to name the chain's contract\nAdd "
                             "--contract ADDRESS, as the chain's founders publish it, or use a "

@@ -21,7 +21,7 @@
 /* As typed; NULL where left out.  A command may make this the first member of its own options. */
 struct session_options {
     const char *l1, *rpc, *contract, *sender, *again;
-    bool no_wait;
+    bool no_wait, trust_nodes;
     bool pays; /* never typed: a repeat would pay once more, so the command has --again */
     struct l1_unsigned cold; /* as the flags fill it */
 };
@@ -94,6 +94,9 @@ __attribute__((format(printf, 5, 6))) bool session_ask(struct l1_session *s, jso
 bool session_has_node(struct l1_session *s);
 /* The same as a demand. */
 bool session_need_node(struct l1_session *s);
+
+/* Whether the word of the node at `url` counts, as it does on loopback.  NULL: the home's. */
+bool session_trusts(const struct l1_session *s, const char *url);
 
 /* Always false. */
 bool session_bad_answer(struct l1_session *s, const char *method);

@@ -73,11 +73,13 @@ __attribute__((format(printf, 3, 4))) static void wait_for(struct l1_txmgr *m, u
  * a deployment's, which cannot be used again and so stay open. */
 static enum l1_need need_awaited(void *ctx, const char *key, const struct l1_head *at)
 {
-    const struct l1_txmgr *m = ctx;
+    struct l1_txmgr *m = ctx;
     const size_t len = strlen(m->name);
     (void)at;
-    if (strncmp(key, m->name, len) == 0 && key[len] == ',')
-        return L1_NEED_YES;
+    if (strncmp(key, m->name, len) == 0 && key[len] == ',') {
+        m->is_withheld = m->keeps_nonce;
+        return m->is_withheld ? L1_NEED_NO : L1_NEED_YES;
+    }
     return strstr(key, ", try ") != NULL ? L1_NEED_NO : L1_NEED_LATER;
 }
 
@@ -332,7 +334,7 @@ static int try_again(struct l1_txmgr *m, const char *name, const char *what,
     if (++*tries > L1_TRIES_MAX)
         return fail(m, NODE_EXIT_CHECK_FAILED, "%s reverted %s %u times, last in %s\n%s", layer(m),
                     what, L1_TRIES_MAX, tx, l1_txmgr_failure(m, name));
-    if (err == TD_OK && last.outcome != L1_CANCELLED)
+    if (err == TD_OK && last.outcome != L1_CANCELLED && !m->keeps_nonce)
         (void)fprintf(m->config.err, "%s reverted %s in %s; trying again\n", layer(m), what, tx);
     err = l1_sender_try(m->sender, name, call);
     return err == TD_OK ? NODE_EXIT_OK : fail_io(m, err, l1_sender_why(m->sender));
@@ -353,6 +355,13 @@ int l1_txmgr_send(struct l1_txmgr *m, const char *name, const char *what,
         if (end->outcome == L1_DONE || (end->stage >= goal && end->success) ||
             (refused && m->state.nonces == 0 && !premature))
             break;
+        if (m->is_withheld || (m->keeps_nonce && end->outcome == L1_CANCELLED)) {
+            end->outcome = L1_UNKNOWN;
+            return fail(m, NODE_EXIT_CHECK_FAILED,
+                        "a remote node says that %s has not succeeded, which is no reason to pay "
+                        "again\nLook it up at a node that you trust",
+                        what);
+        }
         if (end->outcome == L1_CANCELLED && ROLES[m->config.role].heeds_wallet)
             return fail(m, NODE_EXIT_CHECK_FAILED,
                         "%s was cancelled: an empty transfer of the account has taken its place",

@@ -67,6 +67,11 @@ struct l1_txmgr {
     enum l1_stage stage;
     uint64_t progress_s, wrong_s; /* when those last changed; since when it is refused, or 0 */
     struct l1_waiting waiting;
+    /* The caller sets it once a try has gone to an endpoint that may invent a revert, or a rival
+     * for the nonce.  l1_txmgr_send then takes no other nonce, but fails with the outcome
+     * L1_UNKNOWN. */
+    bool keeps_nonce;
+    bool is_withheld; /* for that reason */
 };
 
 /* Overwrites *m.  NODE_EXIT_UNAVAILABLE: the chain does not answer or lags behind the file, for

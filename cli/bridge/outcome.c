@@ -1,0 +1,37 @@
+/* Outcomes that only a node shows.  A script books a payment by its status, so a remote node's word
+ * never gets there. */
+#include <stdarg.h>
+
+#include "cli/bridge/bridge_internal.h"
+
+bool bridge_trusts_nodes(const struct l1_session *s)
+{
+    return session_trusts(s, s->o->rpc) && session_trusts(s, bridge_options(s)->destination_rpc);
+}
+
+void bridge_put_outcome(json_t *report, bool is_sure, const char *status)
+{
+    session_put_text(report, "status", is_sure ? status : "unconfirmed");
+    if (!is_sure)
+        session_put_text(report, "nodeSays", status);
+}
+
+void bridge_say_outcome(struct l1_session *s, bool is_sure, const char *format, ...)
+{
+    char text[SESSION_LINE_BYTES];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    session_say(s, "%s%s", is_sure ? "" : "unconfirmed, since only a remote node says so: ", text);
+}
+
+void bridge_executed(struct l1_session *s, const struct session_step *step)
+{
+    session_end(s);
+    bridge_put_outcome(s->result, bridge_trusts_nodes(s), "executed");
+    session_put_hash(s->result, "l2Transaction", &step->tx);
+    session_put_number(s->result, "l2Block", step->block);
+    if (!bridge_trusts_nodes(s))
+        bridge_say_outcome(s, false, "it is executed");
+}
