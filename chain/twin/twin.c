@@ -10,6 +10,7 @@
 #include "executor/volition.h"
 
 #define WORD_BYTES 32u
+#define TOKEN_AT 507u /* in the code of its twin: the first place where the constructor puts it */
 
 const char *const NODE_TWIN_RISKS[] = {
     "Off-chain funds have no forced exit: the validators can freeze them, but not take them.",
@@ -71,4 +72,14 @@ struct td_addr node_twin_address(const struct td_addr *token)
     td_keccak256(&hash, preimage, sizeof preimage);
     memcpy(address.b, hash.b + TD_HASH_BYTES - TD_ADDR_BYTES, TD_ADDR_BYTES);
     return address;
+}
+
+bool node_twin_is_of_token(const struct td_addr *addr, struct td_bytes code)
+{
+    struct td_addr token;
+    if (code.len != NODE_TWIN_TOKEN_CODE_BYTES)
+        return false;
+    memcpy(token.b, code.ptr + TOKEN_AT, TD_ADDR_BYTES);
+    const struct td_addr twin = node_twin_address(&token);
+    return td_addr_eq(addr, &twin);
 }

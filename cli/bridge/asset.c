@@ -83,6 +83,36 @@ bool bridge_asset_covers(struct l1_session *s, const struct bridge_asset *asset,
                             : "");
 }
 
+bool bridge_check_rebasing(struct l1_session *s, const struct bridge_asset *asset,
+                           const struct td_wei *balance)
+{
+    /* Such tokens keep shares, and show them: sharesOf of Lido's stETH, scaledBalanceOf of Aave's
+     * and Ampleforth's tokens, and creditsBalanceOf of Origin's. */
+    static const uint32_t SELECTORS[] = {0xf5eb42dc, 0x1da24f3e, 0xf9854bfc};
+    struct l1_rpc *rpc = asset->on_l2 ? s->l2 : s->l1;
+    for (size_t i = 0;
+         i < sizeof SELECTORS / sizeof SELECTORS[0] && !bridge_options(s)->trust_token; i++) {
+        struct td_wei shares;
+        struct td_writer w;
+        bool answered;
+        struct l1_view view = abi_erc20_balance_of(s->account, &shares);
+        td_writer_init(&w, view.calldata, L1_ABI_SELECTOR);
+        td_put_u32(&w, SELECTORS[i]);
+        view.may_be_longer = true;
+        if (!session_try_call(s, rpc, L1_LATEST, &asset->token, view, &answered))
+            return false;
+        if (answered && td_wei_cmp(&shares, balance) != 0) {
+            session_end(s);
+            return session_fail(
+                s, NODE_EXIT_CHECK_FAILED,
+                "the token rebases, so its yield would be lost, or the last holders' "
+                "money\nUse its wrapped form; if its balances change only by transfers, add "
+                "--trust-token");
+        }
+    }
+    return true;
+}
+
 void bridge_asset_put(json_t *object, const struct bridge_asset *asset, const struct td_wei *amount)
 {
     if (td_addr_is_zero(&asset->token))

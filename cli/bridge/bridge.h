@@ -40,7 +40,7 @@ struct node_bridge_options {
     const char *token, *to, *value, *data, *gas_limit, *max_fee;
     const char *chain, *message, *valid_for, *destination_rpc;
     const char *filler, *fee;
-    bool force, fast, trust_recipient;
+    bool force, fast, trust_recipient, trust_token;
     bool token_is_mirror; /* never typed: node_bridge_run sets it, and `token` to the mirror */
 };
 

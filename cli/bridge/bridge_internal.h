@@ -52,6 +52,10 @@ const char *bridge_amount_print(char out[BRIDGE_AMOUNT_BYTES], const struct brid
 /* Fails if `have`, the sender's balance `where`, is below `need`. */
 bool bridge_asset_covers(struct l1_session *s, const struct bridge_asset *asset, const char *where,
                          const struct td_wei *have, const struct td_wei *need);
+/* Ends the command if the token, of which the sender has `balance`, shows that it rebases: the
+ * contract that takes it would hold more or less than it owes. */
+bool bridge_check_rebasing(struct l1_session *s, const struct bridge_asset *asset,
+                           const struct td_wei *balance);
 void bridge_asset_put(json_t *object, const struct bridge_asset *asset,
                       const struct td_wei *amount);
 /* Lets `spender` take `amount` of the sender's token, on L2 or L1, unless it may already. */

@@ -27,6 +27,8 @@
     "  --trust-recipient  pay a contract that is missing where the money arrives, or that must\n"  \
     "                   redirect its withdrawal\n"
 
+#define TRUST_TOKEN "  --trust-token    take in a token that seems to rebase\n"
+
 static const char USAGE[] =
     "usage: tandem bridge deposit AMOUNT | withdraw AMOUNT | claim [HASH] | refund INDEX|HASH | "
     "transfer | deliver | export | wrap | unwrap\n\n"
@@ -41,7 +43,8 @@ static const char USAGE[] =
     "  unwrap    give the mirror back, and unlock the token\n\n"
     "  --token ADDR     an ERC-20 token, by its address on L1; else ether.  One that was born on\n"
     "                   this chain also by its own address, or its mirror's on L2\n"
-    "  --to ADDR        the recipient; else the sender, or whom the message names\n" TRUST COMMON;
+    "  --to ADDR        the recipient; else the sender, or whom the message names\n" TRUST
+        TRUST_TOKEN COMMON;
 
 static const char WITHDRAW_USAGE[] =
     "usage: tandem bridge withdraw AMOUNT [--token ADDR] [--to ADDR] [--fast | --force]\n\n"
@@ -80,7 +83,8 @@ static const char LOCKBOX_USAGE[] =
     "  export  create the mirror, once for each token; it takes as long as a deposit\n"
     "  wrap    lock the token, and get as much of the mirror on this chain\n"
     "  unwrap  give the mirror back, and unlock the token\n\n"
-    "  --token ADDR     the token's address on this chain, or its mirror's on L1 or L2\n"
+    "  --token ADDR     the token's address on this chain, or its mirror's on L1 or "
+    "L2\n" TRUST_TOKEN
     "  --sender, --l1, --rpc, --contract, --trust-nodes, --max-fee, --no-wait, --again  as for "
     "`tandem bridge`";
 
@@ -94,7 +98,7 @@ static const char VOLITION_USAGE[] =
     "Off-chain money is cheaper to spend, but has no forced exit.\n\n"
     "  in   move ether (1.5ether) or tokens (12.5) on L2 into their off-chain twin\n"
     "  out  move them back to the ordinary balance\n\n"
-    "  --token ADDR     an ERC-20 token, by its address on L1 or L2; else ether\n"
+    "  --token ADDR     an ERC-20 token, by its address on L1 or L2; else ether\n" TRUST_TOKEN
     "  --sender, --l1, --rpc, --contract, --trust-nodes, --again  as for `tandem bridge`";
 
 /* Flags beyond the first COMMON_FLAGS are named in `flags`. */
@@ -103,8 +107,9 @@ static const struct {
     const char *name, *usage, *flags;
     size_t words_min;
 } COMMANDS[] = {
-    [NODE_BRIDGE_DEPOSIT] = {"bridge deposit", USAGE,
-                             "--token --gas-limit --max-fee --again --trust-recipient", 1},
+    [NODE_BRIDGE_DEPOSIT] =
+        {"bridge deposit", USAGE,
+         "--token --gas-limit --max-fee --again --trust-recipient --trust-token", 1},
     [NODE_BRIDGE_WITHDRAW] = {"bridge withdraw", WITHDRAW_USAGE,
                               "--token --gas-limit --max-fee --force --fast --filler --fee --again "
                               "--trust-recipient",
@@ -117,10 +122,10 @@ static const struct {
                               1},
     [NODE_BRIDGE_DELIVER] = {"bridge deliver", DELIVER_USAGE, "--max-fee --destination-rpc", 1},
     [NODE_BRIDGE_EXPORT] = {"bridge export", LOCKBOX_USAGE, "--token --max-fee", 0},
-    [NODE_BRIDGE_WRAP] = {"bridge wrap", LOCKBOX_USAGE, "--token --again", 1},
+    [NODE_BRIDGE_WRAP] = {"bridge wrap", LOCKBOX_USAGE, "--token --again --trust-token", 1},
     [NODE_BRIDGE_UNWRAP] = {"bridge unwrap", LOCKBOX_USAGE, "--token --again", 1},
     [NODE_BRIDGE_FORCE] = {"force", FORCE_USAGE, "--value --data --gas-limit --max-fee --again", 0},
-    [NODE_VOLITION_IN] = {"volition in", VOLITION_USAGE, "--token --again", 1},
+    [NODE_VOLITION_IN] = {"volition in", VOLITION_USAGE, "--token --again --trust-token", 1},
     [NODE_VOLITION_OUT] = {"volition out", VOLITION_USAGE, "--token --again", 1},
 };
 
@@ -149,6 +154,7 @@ static int dispatch(enum node_bridge_command command, FILE *out, FILE *err, int 
                                     {"--filler", NULL, &o.filler},
                                     {"--fee", NULL, &o.fee},
                                     {"--trust-recipient", &o.trust_recipient, NULL},
+                                    {"--trust-token", &o.trust_token, NULL},
                                     {"--again", NULL, &o.session.again}};
     struct node_cli_spec spec = {.command = COMMANDS[command].name,
                                  .usage = COMMANDS[command].usage,

@@ -179,7 +179,7 @@ static bool prepare_token(struct l1_session *s, const struct deposit *d)
     struct td_wei have;
     return session_call(s, s->l1, &d->asset.token, abi_erc20_balance_of(s->account, &have)) &&
            bridge_asset_covers(s, &d->asset, "L1", &have, &d->amount) &&
-           bridge_prepare_token_deposit(s) &&
+           bridge_check_rebasing(s, &d->asset, &have) && bridge_prepare_token_deposit(s) &&
            bridge_approve(s, false, &d->asset.token, &s->contract, &d->amount);
 }
 

@@ -185,6 +185,7 @@ static bool exchange(struct l1_session *s, bool wraps)
         !(started ||
           (session_call(s, s->l2, given, abi_erc20_balance_of(s->account, &have)) &&
            bridge_asset_covers(s, &t.asset, wraps ? "L2" : "L2 as the mirror", &have, &amount) &&
+           (!wraps || bridge_check_rebasing(s, &t.asset, &have)) &&
            bridge_approve(s, true, given, &t.lockbox, &amount))) ||
         !session_send(s, &step) || (wraps && !read_wrapped(s, &t, &step.tx, &amount)))
         return false;

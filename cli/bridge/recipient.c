@@ -2,28 +2,39 @@
 #include <string.h>
 
 #include "base/core/keccak.h"
+#include "chain/twin/twin.h"
 #include "cli/bridge/bridge_internal.h"
 #include "l1/calls/loss.h"
-
-/* Only short code is told apart by its hash. */
-#define CODE_BYTES 64u
 
 static const char OWNED[] = "Give --to an account that somebody controls, or leave it out";
 /* EIP-7702: the account has a key, and so the same owner everywhere. */
 static const uint8_t DELEGATION[] = {0xef, 0x01, 0x00};
 
-/* `self` is a node.  If it is NULL or silent no account has code, which errs on the side of
- * refusing. */
+struct accounts {
+    struct l1_rpc
+        *node; /* if it is NULL or silent no account has code, which errs on the side of refusing */
+    uint8_t code[NODE_TWIN_TOKEN_CODE_BYTES]; /* of the last one; no longer code is told apart */
+    size_t len;
+};
+
 static enum td_error read_account(void *self, const struct td_addr *addr, struct exec_account *out)
 {
+    struct accounts *a = self;
     struct l1_head head;
-    uint8_t code[CODE_BYTES];
-    size_t len = 0;
-    if (self != NULL && l1_rpc_head(self, L1_LATEST, &head) == TD_OK &&
-        l1_rpc_code(self, addr, &head, code, sizeof code, &len) == TD_E_NOSPACE)
+    a->len = 0;
+    if (a->node != NULL && l1_rpc_head(a->node, L1_LATEST, &head) == TD_OK &&
+        l1_rpc_code(a->node, addr, &head, a->code, sizeof a->code, &a->len) == TD_E_NOSPACE)
         return TD_E_NOSPACE;
-    *out = (struct exec_account){.code_bytes = (uint32_t)len};
-    td_keccak256(&out->code_hash, code, len);
+    *out = (struct exec_account){.code_bytes = (uint32_t)a->len};
+    td_keccak256(&out->code_hash, a->code, a->len);
+    return TD_OK;
+}
+
+static enum td_error last_code(void *self, const struct td_hash *hash, struct td_bytes *out)
+{
+    const struct accounts *a = self;
+    (void)hash;
+    *out = td_bytes_of(a->code, a->len);
     return TD_OK;
 }
 
@@ -67,7 +78,8 @@ static bool refuse_if_lost(struct l1_session *s, bool lost, const struct node_lo
 static bool has_code(struct l1_rpc *node, const struct td_addr *addr)
 {
     struct exec_account account;
-    return read_account(node, addr, &account) != TD_OK || account.code_bytes > 0;
+    return read_account(&(struct accounts){.node = node}, addr, &account) != TD_OK ||
+           account.code_bytes > 0;
 }
 
 /* Until its first deposit, a token's address on L2 looks like an ordinary account. */
@@ -86,7 +98,8 @@ static bool check_to(struct l1_session *s, enum bridge_recipient kind,
                      const struct td_addr *contract, struct l1_rpc *node,
                      const struct td_addr *token, const struct td_addr *to)
 {
-    const struct exec_reader state = {.self = node, .account = read_account};
+    const struct exec_reader state = {
+        .self = &(struct accounts){.node = node}, .account = read_account, .code = last_code};
     struct node_loss_chain chain;
     struct node_loss loss;
     if (!read_chain(s, contract, &state, &chain))
@@ -187,7 +200,9 @@ bool bridge_check_delivery(struct l1_session *s, const struct td_addr *l2_bridge
 bool bridge_check_call(struct l1_session *s, const struct td_addr *to, bool has_value,
                        struct td_bytes data)
 {
-    const struct exec_reader state = {.self = bridge_node_if_any(s), .account = read_account};
+    const struct exec_reader state = {.self = &(struct accounts){.node = bridge_node_if_any(s)},
+                                      .account = read_account,
+                                      .code = last_code};
     struct node_loss_chain chain;
     struct node_loss loss;
     return read_chain(s, &s->chain, &state, &chain) &&

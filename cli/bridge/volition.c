@@ -141,7 +141,8 @@ static bool prepare_deposit(struct l1_session *s, const struct move *m)
     bool exists;
     return (ether ? session_balance(s, s->l2, &have)
                   : balance_of(s, &m->asset.token, &have, &exists)) &&
-           bridge_asset_covers(s, &m->asset, "L2", &have, &m->amount) && show_risks(s) &&
+           bridge_asset_covers(s, &m->asset, "L2", &have, &m->amount) &&
+           (ether || bridge_check_rebasing(s, &m->asset, &have)) && show_risks(s) &&
            create_twin(s, m) &&
            (ether || bridge_approve(s, true, &m->asset.token, &m->twin.address, &m->amount));
 }

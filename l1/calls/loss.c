@@ -123,14 +123,30 @@ static bool is_twin(const struct td_addr *addr, const struct td_addr *l2_token)
     return td_addr_eq(addr, &twin);
 }
 
+/* Of any token.  Before a twin is created, nothing tells its address from an account's. */
+static bool is_created_twin(struct node_loss *out, const struct node_loss_chain *chain,
+                            const struct td_addr *addr)
+{
+    const struct exec_reader *state = chain->state;
+    struct td_bytes code;
+    if (state == NULL || state->code == NULL)
+        return false;
+    const struct exec_account account = account_of(chain, addr);
+    return account.code_bytes == NODE_TWIN_TOKEN_CODE_BYTES &&
+           state->code(state->self, &account.code_hash, &code) == TD_OK &&
+           node_twin_is_of_token(addr, code) &&
+           lost(out, addr, "a token's off-chain twin", OFF_CHAIN);
+}
+
 /* For a plain transfer of `token`, an address on L2.  Only a twin knows what to do with itself. */
-static bool is_kept_by_twin(struct node_loss *out, const struct td_addr *token,
-                            const struct td_addr *to)
+static bool is_kept_by_twin(struct node_loss *out, const struct node_loss_chain *chain,
+                            const struct td_addr *token, const struct td_addr *to)
 {
     return !td_addr_eq(token, to) &&
            ((is_twin(to, &(struct td_addr){{0}}) &&
              lost(out, to, "ether's off-chain twin", INTO_TWIN)) ||
-            (is_twin(to, token) && lost(out, to, "the token's off-chain twin", INTO_TWIN)));
+            (is_twin(to, token) && lost(out, to, "the token's off-chain twin", INTO_TWIN)) ||
+            is_created_twin(out, chain, to));
 }
 
 bool node_loss_at_twin(struct node_loss *out, const struct td_addr *l2_bridge,
@@ -203,8 +219,9 @@ static bool is_on_wrong_layer(struct node_loss *out, const struct node_loss_chai
     return lost(out, addr, l1_contract(chain, addr), DEPOSIT) && !has_contract(chain, addr);
 }
 
-bool node_loss_on_l2(struct node_loss *out, const struct node_loss_chain *chain,
-                     const struct td_addr *to)
+/* Twins aside, which take their own token by a call. */
+static bool is_dead_end(struct node_loss *out, const struct node_loss_chain *chain,
+                        const struct td_addr *to)
 {
     /* Founders may have put a contract of their own at another rollup's address. */
     const struct node_reserved *r = reserved_of(chain, to);
@@ -212,6 +229,12 @@ bool node_loss_on_l2(struct node_loss *out, const struct node_loss_chain *chain,
         return false;
     return is_ownerless(out, chain, r, to) || is_on_wrong_layer(out, chain, to) ||
            (is_bridged_token(chain, to) && lost(out, to, "a bridged token's contract", OWNED));
+}
+
+bool node_loss_on_l2(struct node_loss *out, const struct node_loss_chain *chain,
+                     const struct td_addr *to)
+{
+    return is_dead_end(out, chain, to) || is_created_twin(out, chain, to);
 }
 
 /* The timelock can pay out what it holds.  The other contracts refuse ether, so that its claim
@@ -225,6 +248,7 @@ bool node_loss_on_l1(struct node_loss *out, const struct node_loss_chain *chain,
     const bool found =
         is_ownerless(out, chain, node_reserved_of(to), to) ||
         node_loss_at_twin(out, &chain->l1.l2_bridge, &(struct td_addr){{0}}, to) ||
+        is_created_twin(out, chain, to) ||
         (!is(to, &chain->l1.timelock) && lost(out, to, l1_contract(chain, to), NULL));
     out->advice = OWNED;
     return found;
@@ -284,9 +308,11 @@ static bool loses_to_recipient(struct node_loss *out, const struct node_loss_cha
             continue;
         (void)td_get_view(&r, f->recipient * WORD + PADDING);
         td_get_addr(&r, &to);
-        return r.err == TD_OK &&
-               ((f->on_l1 ? node_loss_on_l1(out, chain, &to) : node_loss_on_l2(out, chain, &to)) ||
-                (callee == ANY_TOKEN && is_kept_by_twin(out, contract, &to)));
+        if (r.err != TD_OK)
+            return false;
+        if (callee == ANY_TOKEN)
+            return is_dead_end(out, chain, &to) || is_kept_by_twin(out, chain, contract, &to);
+        return (f->on_l1 ? node_loss_on_l1 : node_loss_on_l2)(out, chain, &to);
     }
     return false;
 }
@@ -502,8 +528,8 @@ static bool loses_token(struct node_loss *out, const struct node_loss_chain *cha
     if ((is(&to, &c->advance) && passes_advance(&to, log, end)) ||
         (is(&to, &c->lockbox) && enters_lockbox(c, log, end)))
         return false;
-    return (!is_precompile(&to) && node_loss_on_l2(out, chain, &to)) ||
-           (is_kept_by_twin(out, &log->addr, &to) && !is_credited(&to, log, end));
+    return (!is_precompile(&to) && is_dead_end(out, chain, &to)) ||
+           (is_kept_by_twin(out, chain, &log->addr, &to) && !is_credited(&to, log, end));
 }
 
 /* Filled and Settled name whom Advance pays, and a token's next log says in what. */

@@ -4,7 +4,7 @@
  * 1. Only addresses that are known to have no owner count: those of chain/genesis/reserved.h, the
  *    chain's own contracts, and the off-chain twins.  Advance and Lockbox count except in the
  *    movements that they account for (docs/internals/transfers.md).
- * 2. Functions are pure but for the reader, take any input, and read at most three accounts.  An
+ * 2. Functions are pure but for the reader, take any input, and read at most four accounts.  An
  *    account that cannot be read counts as one with code of its own. */
 #pragma once
 
@@ -19,7 +19,7 @@ struct node_loss_chain {
     struct td_addr contract; /* on L1; zero: it has none, so a withdrawal cannot be claimed */
     struct node_l1_contracts l1;
     bool development;
-    const struct exec_reader *state; /* of L2; only `account` is called */
+    const struct exec_reader *state; /* of L2; only `account` is called, and `code` if it is set */
 };
 
 struct node_loss {
@@ -76,6 +76,6 @@ uint32_t node_loss_landmarks(struct td_addr out[NODE_LOSS_LANDMARKS_MAX],
 bool node_loss_of_payment(struct node_loss *out, const struct node_loss_chain *chain,
                           const struct td_addr *to);
 /* The same for contracts' ERC-20 and ERC-721 transfers, withdrawals, transfers to other chains and
- * orders, by all the logs of a transaction.  It reads at most three accounts for each. */
+ * orders, by all the logs of a transaction.  It reads at most four accounts for each. */
 bool node_loss_of_logs(struct node_loss *out, const struct node_loss_chain *chain,
                        const struct exec_log *logs, uint32_t count);

@@ -4,6 +4,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
+#include "chain/twin/twin.h"
 #include "l1/calls/loss.h"
 #include "node/rpc/blocks/source.h"
 
@@ -48,15 +49,32 @@ static bool check(struct node_rpc_call *c, const struct exec_reader *state,
     return !c->done;
 }
 
+struct newest {
+    const struct node_rpc_backend *backend;
+    alignas(16) uint8_t code[2u * NODE_TWIN_TOKEN_CODE_BYTES]; /* only a twin's is asked for */
+};
+
 static enum td_error newest_account(void *self, const struct td_addr *addr,
                                     struct exec_account *out)
 {
-    return node_rpc_account(self, addr, out);
+    const struct newest *newest = self;
+    return node_rpc_account(newest->backend, addr, out);
+}
+
+static enum td_error newest_code(void *self, const struct td_hash *hash, struct td_bytes *out)
+{
+    struct newest *newest = self;
+    struct td_arena arena;
+    td_arena_init(&arena, newest->code, sizeof newest->code);
+    return node_rpc_code(newest->backend, hash, &arena, out);
 }
 
 bool node_rpc_loss_check_tx(struct node_rpc_call *c, const struct exec_tx *tx)
 {
-    const struct exec_reader state = {.self = &c->rpc->backend, .account = newest_account};
+    struct newest newest;
+    newest.backend = &c->rpc->backend;
+    const struct exec_reader state = {
+        .self = &newest, .account = newest_account, .code = newest_code};
     if (node_loss_by_replay(tx) && !c->rpc->backend.genesis->development) {
         node_rpc_fail(c, NODE_RPC_SERVER, NODE_LOSS_BY_REPLAY);
         return false;
@@ -83,11 +101,18 @@ static enum td_error account_after(void *self, const struct td_addr *addr, struc
     return after->before->account(after->before->self, addr, out);
 }
 
+static enum td_error code_before(void *self, const struct td_hash *hash, struct td_bytes *out)
+{
+    const struct after *after = self;
+    return after->before->code(after->before->self, hash, out);
+}
+
 static void check_run(void *self, const struct exec_call_at *at, const struct exec_call_result *run)
 {
     struct node_rpc_call *c = self;
     struct after after = {.run = run->state, .before = at->reader};
-    const struct exec_reader state = {.self = &after, .account = account_after};
+    const struct exec_reader state = {
+        .self = &after, .account = account_after, .code = code_before};
     const struct node_loss_chain chain = chain_of(c, &state);
     struct node_loss loss;
     if (!c->done && node_loss_of_logs(&loss, &chain, run->receipt.logs, run->receipt.log_count))
