@@ -9,7 +9,8 @@
 #include "common/exit_codes.h"
 
 static const char USAGE[] =
-    "usage: tandem chain create [HOME|FILE…] [--genesis FILE] [--sender FILE] [--l1 URL]\n\n"
+    "usage: tandem chain create [HOME|FILE…] [--genesis FILE] [--sender FILE] [--l1 URL] "
+    "[--json]\n\n"
     "Creates the chain of `tandem genesis new --factory ADDRESS` behind that deployment's bridge,\n"
     "and starts it.  It needs nobody's permission, and continues when it is run again.  Unless "
     "the\n"

@@ -176,7 +176,7 @@ static const struct {
     const char *words, *about;
 } COMMANDS[] = {
     {"deploy", l1_deploy, NODE_CLI_WORDS_MAX,
-     "[HOME|FILE…] [--dry-run] [--source DIR] [--sender FILE] [--l1 URL]",
+     "[HOME|FILE…] [--dry-run] [--source DIR] [--sender FILE] [--l1 URL] [--json]",
      "put the contracts of the home's genesis on L1 and start the chain there.  Interrupted, it\n"
      "      goes on.  Unless the genesis has the registrations, name validators' HOMEs, or the "
      "FILEs\n"

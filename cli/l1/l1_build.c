@@ -137,7 +137,7 @@ static int build_contracts(struct l1_command *c, const char *root)
         return node_cli_fail(cli, c->prover.err, NODE_EXIT_NO_INPUT,
                              "no forge in %s/node_modules\nInstall npm's packages there: make npm",
                              root);
-    FILE *progress = cli->json ? c->prover.err : c->prover.out;
+    FILE *progress = l1_progress_stream(c);
     fprintf(progress, "compiling the contracts (minutes, unless nothing changed)\n");
     fflush(progress);
     pid_t pid = fork();

@@ -16,6 +16,7 @@
 #include "common/keys/keystore.h"
 #include "home/argument.h"
 #include "l1/deploy/factory.h"
+#include "l1/format/values.h"
 
 struct deploying {
     struct l1_command *c;
@@ -43,7 +44,7 @@ __attribute__((format(printf, 3, 4))) static int fail(struct deploying *d, int c
 
 static void say(struct deploying *d, const char *text)
 {
-    FILE *to = d->c->dry_run && d->c->prover.cli.json ? d->c->prover.err : d->c->prover.out;
+    FILE *to = l1_progress_stream(d->c);
     fprintf(to, "%s\n", text);
     fflush(to);
 }
@@ -234,6 +235,22 @@ static int confirm_risks(struct deploying *d)
                : fail(d, NODE_EXIT_CHECK_FAILED, "nothing was sent");
 }
 
+/* With --upgrade, the result is the upgrade's. */
+static void print_result(struct deploying *d, const char *status)
+{
+    const struct l1_command *c = d->c;
+    if (!c->prover.cli.json || (c->upgrade && !c->dry_run))
+        return;
+    json_t *result = json_object();
+    session_put_text(result, "status", status);
+    session_put_number(result, "chainId", c->genesis.chain_id);
+    session_put_number(result, "l1ChainId", c->genesis.l1_chain_id);
+    session_put_address(result, "contract", &c->genesis.contract);
+    (void)json_dumpf(result, c->prover.out, JSON_COMPACT);
+    fputc('\n', c->prover.out);
+    json_decref(result);
+}
+
 /* An interrupted run's transactions may have been on their way, with its options. */
 static int check_result(struct deploying *d, bool earlier)
 {
@@ -243,8 +260,10 @@ static int check_result(struct deploying *d, bool earlier)
         code = node_l1_deploy_check_data(&d->on, &d->in.choices.committee);
     if (code == NODE_EXIT_OK && !earlier)
         code = l1_check_choices(d->c, &d->in, d->c->upgrade);
-    if (code == NODE_EXIT_OK)
+    if (code == NODE_EXIT_OK) {
         say(d, "the chain is on L1");
+        print_result(d, earlier ? "already deployed" : "deployed");
+    }
     return code;
 }
 
@@ -278,6 +297,7 @@ static int deploy(struct deploying *d)
         say(d, "the chain is on L1 already");
         if (d->c->choices.proofs != NULL && !d->c->upgrade)
             say(d, "its kind of proof stays; only an upgrade changes that");
+        print_result(d, "already deployed");
         return NODE_EXIT_OK;
     }
     if (code == NODE_EXIT_OK)
@@ -296,6 +316,7 @@ static int deploy(struct deploying *d)
         return code;
     if (d->c->dry_run)
         return node_l1_quote(&d->on, &d->in, &d->plan);
+    d->on.out = l1_progress_stream(d->c);
     node_l1_deploy_announce(&d->on, &d->in.choices);
     code = node_l1_deploy_send(&d->on, &d->plan, &d->secret);
     if (code != NODE_EXIT_OK)

@@ -45,6 +45,11 @@ int l1_open(struct l1_command *c);
 /* The same, and then node_l1_await_fresh. */
 int l1_open_to_sign(struct l1_command *c);
 
+static inline FILE *l1_progress_stream(const struct l1_command *c)
+{
+    return c->prover.cli.json ? c->prover.err : c->prover.out;
+}
+
 /* After l1_open. */
 static inline struct node_l1_deployment l1_deployment(const struct l1_command *c)
 {
