@@ -6,11 +6,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
 
 #include "base/core/hex.h"
+#include "base/core/keccak.h"
 #include "base/host/log_file.h"
 #include "base/host/secret.h"
 #include "common/exit_codes.h"
+#include "common/keys/token.h"
 #include "home/log.h"
 #include "home/notify.h"
 #include "node/signer/home.h"
@@ -27,6 +32,7 @@ struct daemon {
     bool has_log_file, has_genesis;
     struct td_secp *secp;
     struct td_secp_key key;
+    int claim; /* a descriptor; -1: none */
     uint8_t transport[P2P_NOISE_KEY_BYTES];
     uint8_t nodes[NODE_OPTION_ITEMS_MAX * P2P_NOISE_KEY_BYTES];
     uint32_t node_count;
@@ -100,6 +106,32 @@ static int open_guard(struct daemon *d)
         return NODE_EXIT_OK;
     const int code = node_home_guard_fail(d->cli, d->err, e, &error);
     return e == TD_E_CORRUPT ? NODE_EXIT_SAFETY_HALT : code;
+}
+
+/* Each signer has a guard of its own, so two on one token would contradict each other.  An abstract
+ * socket's name is seen by all users and through a unit's sandbox, and ends with its process. */
+static int claim_token(struct daemon *d)
+{
+    struct sockaddr_un name = {.sun_family = AF_UNIX};
+    char text[TD_HASH_TEXT_BYTES];
+    struct td_keccak k;
+    struct td_hash hash;
+    if (d->key.token == NULL)
+        return NODE_EXIT_OK;
+    const char *serial = node_token_serial((const struct node_token *)d->key.token);
+    td_keccak_init(&k);
+    td_keccak_update(&k, serial, strlen(serial));
+    td_keccak_update(&k, node_keeper_validator(d->keeper)->b, TD_ADDR_BYTES);
+    td_keccak_update(&k, d->genesis.genesis_hash.b, TD_HASH_BYTES);
+    td_keccak_final(&k, &hash);
+    td_hash_print(text, &hash);
+    snprintf(name.sun_path + 1, sizeof name.sun_path - 1u, "tandem-signer-%s", text);
+    d->claim = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (bind(d->claim, (const struct sockaddr *)&name, sizeof name) == 0 || errno != EADDRINUSE)
+        return NODE_EXIT_OK;
+    return node_cli_fail(d->cli, d->err, NODE_EXIT_RUNNING,
+                         "another signer uses this key of the token for this chain\nRun only one, "
+                         "and let it serve both nodes");
 }
 
 /* ---- the loop */
@@ -185,6 +217,8 @@ static void close_all(struct daemon *d)
     if (d->base != NULL)
         event_base_free(d->base);
     node_keeper_close(d->keeper);
+    if (d->claim >= 0)
+        close(d->claim);
     td_secp_key_reset(&d->key);
     td_secret_wipe(d->transport, sizeof d->transport);
     td_secp_free(d->secp);
@@ -202,6 +236,7 @@ int node_signer_daemon(const struct node_cli *cli, FILE *err)
         return node_cli_fail(cli, err, NODE_EXIT_INTERNAL, "out of memory");
     d->cli = cli;
     d->err = err;
+    d->claim = -1;
     int code = read_nodes(d);
     if (code == NODE_EXIT_OK)
         code = open_log(d);
@@ -215,6 +250,8 @@ int node_signer_daemon(const struct node_cli *cli, FILE *err)
         code = open_key(d);
     if (code == NODE_EXIT_OK)
         code = open_guard(d);
+    if (code == NODE_EXIT_OK)
+        code = claim_token(d);
     if (code == NODE_EXIT_OK)
         code = serve(d);
     close_all(d);
