@@ -191,6 +191,8 @@ static void duty(struct frame *f, const json_t *d)
     char age[24];
     if (strcmp(state, "signing") == 0)
         line(f, GREEN, "signing, last vote %s ago", span(age, number(d, "last_vote_age_ms")));
+    else if (strcmp(state, "slow") == 0)
+        line(f, YELLOW, "SLOW signing: %.200s", text(d, "reason"));
     else if (strcmp(state, "not_signing") == 0)
         line(f, RED, "NOT signing: %.200s", text(d, "reason"));
     else if (strcmp(state, "standby") == 0)

@@ -278,7 +278,7 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
          "the sign guard, on a local disk that honours syncs; empty: HOME/guard.db"),
     OPTION(SIGNER_REMOTE, "signer", "remote", PEER, false, "", NULL, 0, 0,
            "the `tandem signer` that holds the key; empty: the key is in this home"),
-    BOOLEAN(SIGNER_YIELD, "signer", "yield", "false",
+    BOOLEAN(SIGNER_YIELD, "signer", "yield", "true",
             "leave that signer to a standby after 10 s without a quorum of peers"),
     SOCKET(SIGNER_LISTEN, "signer", "listen", "127.0.0.1:30646",
            "for `tandem signer`: where nodes connect to"),

@@ -6,14 +6,14 @@
 
 #include "node/ops/ops_internal.h"
 
-enum state { FOLLOWER, NOT_IN_SET, STANDBY, SIGNING, NOT_SIGNING, STATES };
+enum state { FOLLOWER, NOT_IN_SET, STANDBY, SIGNING, SLOW, NOT_SIGNING, STATES };
 
-static const char *const NAMES[STATES] = {"follower", "not_in_set", "standby", "signing",
-                                          "not_signing"};
+static const char *const NAMES[STATES] = {"follower", "not_in_set", "standby",
+                                          "signing",  "slow",       "not_signing"};
 
 struct duty {
     enum state state;
-    char reason[NODE_REASON_BYTES]; /* why it does not sign; else empty */
+    char reason[NODE_REASON_BYTES]; /* why it signs late or not at all; else empty */
     struct node_ops_validator own;  /* zero unless it is a member */
     struct node_ops_online online;
 };
@@ -50,11 +50,15 @@ static void read_duty(struct duty *d, const struct node_ops_view *v)
         d->state = NOT_IN_SET;
     else if (v->core.mode == BFT_MODE_ACTIVE && v->signer_error == NULL && v->has_voted &&
              v->vote_age_ns < node_ops_stopped_after(v))
-        d->state = SIGNING;
+        d->state = v->slow_signature_ms > 0 ? SLOW : SIGNING;
     else
         d->state = NOT_SIGNING;
     if (d->state == NOT_SIGNING)
         explain(d, v);
+    if (d->state == SLOW)
+        (void)snprintf(d->reason, sizeof d->reason,
+                       "a signature takes %" PRIu64 " ms, which is too long for this chain",
+                       v->slow_signature_ms);
 }
 
 static bool chain_needs_node(const struct duty *d, const struct node_ops_view *v)

@@ -244,10 +244,11 @@ struct node_ops_view {
     const char *signer_error;  /* why this validator does not sign; NULL: it does, or is none */
     const char *start_error;   /* why a sole sequencer does not sign yet; NULL: none */
     bool remote_signer, signer_attached;
-    bool is_standby;        /* that signer serves another node */
-    bool has_voted;         /* since the start, */
-    uint64_t vote_age_ns;   /* last so long ago */
-    uint64_t signer_losses; /* attachments to the remote signer that ended */
+    bool is_standby;            /* that signer serves another node */
+    bool has_voted;             /* since the start, */
+    uint64_t vote_age_ns;       /* last so long ago */
+    uint64_t signer_losses;     /* attachments to the remote signer that ended */
+    uint64_t slow_signature_ms; /* what one takes, if that is too long for the chain; else 0 */
     bool disk_known, clock_known;
     uint64_t disk_free_bytes, disk_min_bytes, db_bytes;
     int64_t clock_skew_ns;     /* of the others' clocks against this one */

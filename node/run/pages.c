@@ -313,6 +313,7 @@ static void fill(const struct run *r, struct node_ops_view *v)
         .has_voted = s->voted_ns != 0,
         .vote_age_ns = mono - (uint64_t)s->voted_ns,
         .signer_losses = s->signer_losses,
+        .slow_signature_ms = s->slow_signature_ms,
         .missed_leader_slots = s->missed_leader_slots,
         .equivocations_seen = s->evidence_seen,
         .rows_mended = s->rows_mended,

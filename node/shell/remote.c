@@ -8,6 +8,7 @@
 #include "node/shell/sole.h"
 #include "node/shell/yield.h"
 #include "node/signer/history.h"
+#include "node/signer/pace.h"
 
 #define WARN_EVERY_NS INT64_C(60000000000)
 #define YIELD_POLL_US 200000
@@ -28,6 +29,8 @@ struct shell_remote {
     char error[NODE_REASON_BYTES];
     int64_t warned_ns;
     uint64_t losses;
+    struct node_signer_pace pace;
+    int64_t answered_ns;                       /* of the last signature */
     struct node_blob *sent[CERTIFICATES];      /* what the signer has from this connection */
     struct node_blob *inherited[CERTIFICATES]; /* the signer's, until the core is in their epoch */
     uint64_t inherited_epoch;
@@ -43,6 +46,7 @@ struct signing {
     struct shell_remote *r;
     struct shell_local *local;
     struct bft_header header; /* of a vote's block */
+    int64_t sent_ns;
 };
 
 static void replace(struct node_blob **held, struct node_blob *with)
@@ -104,6 +108,8 @@ void shell_remote_status(const struct node_shell *s, struct node_shell_status *o
     out->signer_error = s->remote->attached ? NULL : s->remote->error;
     out->is_standby = s->remote->reason == node_signer_refusal_text(NODE_SIGNER_IN_USE);
     out->signer_losses = s->remote->losses;
+    const struct node_signer_pace *pace = &s->remote->pace;
+    out->slow_signature_ms = pace->mean_ms > pace->limit_ms ? pace->mean_ms : 0;
 }
 
 /* ---- certificates that the node before this one left with the signer  [P-10.2] */
@@ -368,9 +374,14 @@ static void on_signed(void *ctx, const struct node_signer_answer *answer)
     struct signing *job = ctx;
     struct shell_remote *r = job->r;
     struct shell_local *local = job->local;
+    /* The signer works in order, so the time behind earlier requests is theirs. */
+    const int64_t began_ns = job->sent_ns > r->answered_ns ? job->sent_ns : r->answered_ns;
     free(job);
     if (answer != NULL && answer->kind == NODE_SIGNER_SIGNATURE &&
         is_signed(r->s, &local->u.msg, &answer->signature)) {
+        r->answered_ns = shell_mono(r->s);
+        (void)node_signer_pace_note(&r->pace, (uint64_t)(r->answered_ns - began_ns),
+                                    r->s->o.genesis->block_interval_ms);
         *node_signer_signature_of(&local->u.msg) = answer->signature;
         shell_local_put(r->s, local);
         shell_local_run(r->s);
@@ -436,6 +447,7 @@ static bool send_to_signer(struct shell_remote *r, struct signing *job)
         return false;
     if (request.message.kind == BFT_SIGNED_BATCH && r->takes_batches)
         show_batch(r->s, &request);
+    job->sent_ns = shell_mono(r->s);
     return node_signer_client_ask(r->client, &request, on_signed, job);
 }
 

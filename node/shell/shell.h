@@ -231,11 +231,12 @@ struct node_shell_status {
     const char *prune_held; /* why blocks beyond options.prune are kept; static, or NULL */
     bool history_gone;      /* no peer has the next block any more */
     bool remote_signer;
-    const char *signer_error; /* why the remote signer does not serve this node; NULL: it does */
-    const char *start_error;  /* why a sole sequencer does not sign yet (sole.h); NULL: none */
-    bool is_standby;          /* it serves another node */
-    int64_t voted_ns;         /* monotonic, of its last vote for another's block; 0: none */
-    uint64_t signer_losses;   /* attachments that ended */
+    const char *signer_error;   /* why the remote signer does not serve this node; NULL: it does */
+    const char *start_error;    /* why a sole sequencer does not sign yet (sole.h); NULL: none */
+    bool is_standby;            /* it serves another node */
+    int64_t voted_ns;           /* monotonic, of its last vote for another's block; 0: none */
+    uint64_t signer_losses;     /* attachments that ended */
+    uint64_t slow_signature_ms; /* what one takes, if that is too long for the chain; else 0 */
     uint64_t missed_leader_slots; /* own, by rounds that timed out */
     struct node_histogram commit_latency, exec_seconds, fsync_seconds, rtt_seconds;
     uint32_t recent_count;

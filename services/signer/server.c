@@ -12,6 +12,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "common/codes.h"
+#include "node/signer/pace.h"
 #include "p2p/channel.h"
 
 /* A few nodes and commands; the rest is room for strangers, which give way. */
@@ -20,9 +21,6 @@
 #define ORIGIN_BYTES 16u
 #define IDLE_NS (6u * NODE_SIGNER_LEASE_NS)
 #define WARN_EVERY_NS UINT64_C(10000000000)
-#define BLOCK_SIGNATURES 3u   /* vote, commit vote and attestation */
-#define PACE_SIGNATURES 32u   /* in one mean, so that a single slow sync is no warning */
-#define PACE_BLOCK_MS_MIN 60u /* where blocks follow each other at once */
 
 struct session {
     struct node_signer_server *server;
@@ -43,8 +41,7 @@ struct node_signer_server {
     struct session sessions[SESSIONS_MAX], *attached;
     bool failed;
     uint64_t stranger_warned_ns, refusal_warned_ns, pace_warned_ns;
-    uint64_t signing_ns; /* of the last `signatures` */
-    uint32_t signatures;
+    struct node_signer_pace pace;
     uint8_t frame[NODE_SIGNER_FRAME_BYTES];
 };
 
@@ -107,17 +104,10 @@ static void report_refusal(const struct session *c, enum node_signer_refusal ref
 
 static void note_pace(struct node_signer_server *s, uint64_t took_ns)
 {
-    s->signing_ns += took_ns;
-    if (++s->signatures < PACE_SIGNATURES)
-        return;
-    const uint64_t mean_ms = s->signing_ns / PACE_SIGNATURES / 1000000u;
-    const uint64_t interval_ms = s->o.block_interval_ms;
-    const uint64_t limit_ms =
-        (interval_ms > 0 ? interval_ms : PACE_BLOCK_MS_MIN) / BLOCK_SIGNATURES;
-    const struct td_log_field fields[] = {TD_LOG_U64("signature_ms", mean_ms),
-                                          TD_LOG_U64("limit_ms", limit_ms)};
-    s->signing_ns = s->signatures = 0;
-    if (mean_ms > limit_ms && may_warn(s, &s->pace_warned_ns))
+    const bool is_slow = node_signer_pace_note(&s->pace, took_ns, s->o.block_interval_ms);
+    const struct td_log_field fields[] = {TD_LOG_U64("signature_ms", s->pace.mean_ms),
+                                          TD_LOG_U64("limit_ms", s->pace.limit_ms)};
+    if (is_slow && may_warn(s, &s->pace_warned_ns))
         td_log_put(s->o.log, &(struct td_log_event){.level = TD_LOG_WARN,
                                                     .mod = "signer",
                                                     .msg = "signing is too slow for this chain",

@@ -9,7 +9,7 @@ const DAYS_SHOWN = 7;
 const READING_MS = 1500; // for each refresh, so that a long history appears bit by bit
 const CAUSES = { down: "down", noSigner: "no signer", skipped: "skipped", late: "late", refused: "refused" };
 const DUTIES = { signing: "This node signs", not_signing: "This node does not sign", standby: "This node is a standby",
-  not_in_set: "This node's key is not in the set" };
+  slow: "This node signs late", not_in_set: "This node's key is not in the set" };
 
 export const validatorLink = v => link(["validator", v.address], nameOf(v));
 export const onlineText = (status, v) => status.lost_ms ? dim(v.online ? "was online" : "was offline")
@@ -28,7 +28,7 @@ export function dutyText({ duty, lost_ms: lostMs }) {
   const vote = duty.state === "signing" ? ` Its last vote was ${age(duty.last_vote_age_ms)} ago.` : "";
   const needed = !duty.in_set || duty.state === "standby" ? ""
     : duty.chain_needs_node ? " The chain stops without it." : " The chain goes on without it.";
-  return [make("b", { signing: "good", standby: "" }[duty.state] ?? "bad", text), vote + needed];
+  return [make("b", { signing: "good", slow: "warn", standby: "" }[duty.state] ?? "bad", text), vote + needed];
 }
 
 export async function validatorsPage(status) {
