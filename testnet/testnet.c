@@ -22,6 +22,7 @@ static const struct command {
     {"fault", testnet_fault, "kill, pause, partition, delay, …; clear and list them"},
     {"run", testnet_run, "a scenario of faults and what must come of it"},
     {"report", testnet_report, "compare all nodes' chains, and the blocks' rhythm"},
+    {"door", testnet_door, NULL},
     {"gateway", testnet_gateway, NULL},
     {"filler", testnet_filler, NULL},
 };

@@ -14,4 +14,5 @@ int testnet_fault(FILE *out, FILE *err, int argc, char **argv);
 int testnet_run(FILE *out, FILE *err, int argc, char **argv);
 int testnet_report(FILE *out, FILE *err, int argc, char **argv);
 int testnet_filler(FILE *out, FILE *err, int argc, char **argv);
+int testnet_door(FILE *out, FILE *err, int argc, char **argv);
 int testnet_gateway(FILE *out, FILE *err, int argc, char **argv);

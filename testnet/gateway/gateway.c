@@ -169,6 +169,7 @@ static int serve(struct gateway *g, FILE *err)
                                             .port = testnet_gateway_port(&g->net, i),
                                             .max_conns = CONNS_MAX,
                                             .max_body_bytes = BODY_BYTES_MAX,
+                                            .refuses_strangers = true,
                                             .ctx = &g->doors[i],
                                             .request = on_request,
                                             .closed = on_closed};

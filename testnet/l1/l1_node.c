@@ -78,7 +78,6 @@ void testnet_l1_anvil_command(struct testnet_l1_command *out, const struct testn
     (void)join(out->paths[0], t->dir, "l1/cache");
     const bool resumes = join(out->paths[1], t->dir, "l1/state.json");
     add(out, "anvil", "--quiet");
-    add(out, "--host", "127.0.0.1");
     add(out, "--port", out->numbers[PORT]);
     add(out, "--hardfork", p->hardfork);
     add(out, "--block-time", out->numbers[BLOCK_SECONDS]);

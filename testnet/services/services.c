@@ -17,6 +17,7 @@
 #include "home/l1_client.h"
 #include "home/npm.h"
 #include "l1/deploy/plan.h"
+#include "sim/kernel/control.h"
 #include "testnet/l1/backing.h"
 #include "testnet/l1/l1_node.h"
 #include "testnet/network/accounts.h"
@@ -291,10 +292,18 @@ int testnet_l1_start(struct testnet *t, bool bound)
         testnet_l1_anvil_command(&command, t, anvil);
     char program[NODE_PATH_BYTES],
         *gateway[] = {"tandem", "testnet", "gateway", "--dir", t->dir, NULL};
-    if (testnet_has_gateway(t) && (testnet_own_program(program, "") != 0 ||
-                                   start(t, TESTNET_GATEWAY, program, gateway, bound) != 0))
+    if (testnet_own_program(program, "") != 0 ||
+        (testnet_has_gateway(t) && start(t, TESTNET_GATEWAY, program, gateway, bound) != 0))
         return -1;
-    return start(t, TESTNET_L1, command.program, command.argv, bound);
+    /* geth checks origins itself, and no page reaches into the simulator. */
+    if (testnet_l1_is(t, TESTNET_GETH) ||
+        strncmp(t->dir, SIMK_DISK "/", strlen(SIMK_DISK "/")) == 0)
+        return start(t, TESTNET_L1, command.program, command.argv, bound);
+    char port[8],
+        *door[5u + TESTNET_L1_ARGS_MAX + 1u] = {"tandem", "testnet", "door", port, command.program};
+    snprintf(port, sizeof port, "%u", (unsigned)testnet_l1_port(t));
+    memcpy(door + 5, command.argv, sizeof command.argv);
+    return start(t, TESTNET_L1, program, door, bound);
 }
 
 static int start_deploy(struct testnet *t, const char *program, bool bound)

@@ -1,5 +1,5 @@
 // Hardhat's node as the L1 of a local network; `tandem testnet up --l1 hardhat` starts it.
-//   node serve.mjs --port PORT --hardfork osaka|amsterdam --block-time SECONDS --gas-limit GAS
+//   node serve.mjs --port PORT --hardfork osaka|amsterdam --block-time SECONDS --gas-limit GAS [--host HOST]
 // It is the server of `hardhat node`, without that command's log of every request.  The chain is in memory only.
 import { parseArgs } from "node:util";
 
@@ -10,7 +10,7 @@ if (parseInt(process.versions.node, 10) < NODE_MAJOR_MIN) {
   process.exit(78);
 }
 
-const names = ["port", "hardfork", "block-time", "gas-limit"];
+const names = ["host", "port", "hardfork", "block-time", "gas-limit"];
 const { values } = parseArgs({ options: Object.fromEntries(names.map((name) => [name, { type: "string" }])) });
 const l1 = {
   type: "edr-simulated",
@@ -26,7 +26,7 @@ if (values.hardfork === "amsterdam") l1.transactionGasCap = false;
 
 const { createHardhatRuntimeEnvironment } = await import("hardhat/hre");
 const hre = await createHardhatRuntimeEnvironment({ networks: { l1 } }, {}, import.meta.dirname);
-const server = await hre.network.createServer("l1", "127.0.0.1", Number(values.port));
+const server = await hre.network.createServer("l1", values.host ?? "127.0.0.1", Number(values.port));
 const { address, port } = await server.listen();
 // Mainnet and anvil have the CREATE2 deployer, and its keyless transaction has too little gas under EIP-8037.
 const deployer = ["0x4e59b44847b379578588920cA78FbF26c0B4956C",
