@@ -1,5 +1,5 @@
 // What the user types and reads.
-import { PartlyDoneError, type TokenMetadata } from "@tandem/viem";
+import { AlreadySentError, PartlyDoneError, type TokenMetadata } from "@tandem/viem";
 import { type Address, BaseError, HttpRequestError, formatUnits, getAddress, isAddress, parseUnits } from "viem";
 
 export const short = (hex: string): string => `${hex.slice(0, 6)}…${hex.slice(-4)}`;
@@ -35,6 +35,8 @@ export function readAddress(text: string, what: string): Address {
 /** A contract can choose part of the text, so it is cut and loses its control characters. */
 export function explain(error: unknown): string {
   if (error instanceof PartlyDoneError) return `${explain(error.cause)} ${error.message}`;
+  if (error instanceof AlreadySentError)
+    return `You have sent this already, as ${error.hash}. To send it once more, reload the page.`;
   const root = (error instanceof BaseError ? error.walk() : error) as { code?: number; message?: string } | undefined;
   if (root?.code === 4001) return "You declined in your wallet.";
   const request = error instanceof BaseError && error.walk((cause) => cause instanceof HttpRequestError);

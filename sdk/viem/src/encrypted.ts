@@ -28,6 +28,7 @@ import { PATIENCE_MS } from "./follow.js";
 import { checkCall } from "./loss.js";
 import { rpc } from "./rpc.js";
 import { type Call, type SendOptions, accountOf, nextNonce } from "./send.js";
+import { once } from "./unreported.js";
 import { afterOwnWrites, inTurn, lagOf, remember, sleep, takeTurn } from "./writes.js";
 
 export type EnvelopeKeys = {
@@ -231,6 +232,6 @@ export async function sendEncryptedTransaction(client: ChainClient, parameters: 
   const { address } = signerOf(client);
   return inTurn(client, "sender", address, async () => {
     await settledNonce(client, address); // before the payer's turn, for which other accounts wait
-    return sendInEnvelope(client, parameters);
+    return once(client, address, "encrypted transaction", parameters, (call) => sendInEnvelope(client, call));
   });
 }

@@ -1,4 +1,4 @@
-import { type Abi, type Hex, BaseError, decodeErrorResult, isHex } from "viem";
+import { type Abi, type Hash, type Hex, BaseError, decodeErrorResult, isHex } from "viem";
 import { errorsAbi, gatewayAbi } from "./abi.js";
 
 /** A refusal by this package or by a contract. `revert` is the name of the contract's error. */
@@ -19,6 +19,16 @@ export class NotInBlockError extends TandemError {}
 
 /** Some of an action's payments were made, as the message says. `cause` kept it from the rest. */
 export class PartlyDoneError extends TandemError {}
+
+/** Nothing new was sent: an earlier call has sent the same payment as `hash`, and has thrown before its outcome. */
+export class AlreadySentError extends TandemError {
+  constructor(
+    step: string,
+    readonly hash: Hash,
+  ) {
+    super(`An earlier call has sent this ${step} as ${hash}. Follow that, or set \`again\` to it to pay once more.`);
+  }
+}
 
 const ADVICE: Record<string, string> = {
   AlreadyClaimed: "It has been claimed already.",

@@ -5,6 +5,7 @@ import { getBlock, getBlockNumber, getTransaction, getTransactionCount, getTrans
 import type { ChainClient } from "./contracts.js";
 import { TandemError } from "./errors.js";
 import { despiteLag } from "./lag.js";
+import { unreported } from "./unreported.js";
 import { lagOf, sleep } from "./writes.js";
 
 /** `receipt` is the replacement's if there is one. That has `cancelled` the transaction unless it does the same. */
@@ -46,20 +47,24 @@ export async function followTransaction(
 ): Promise<Followed> {
   const began = Date.now(),
     receiptOf = (hash: Hash) => getTransactionReceipt(client, { hash }).catch(() => undefined);
+  function reported(receipt: TransactionReceipt, cancelled: boolean): Followed {
+    unreported.delete(hash);
+    return { receipt, cancelled };
+  }
   let original: Transaction | undefined, look: ReturnType<typeof replacementOf> | undefined;
   for (; Date.now() < began + (isSent || original ? PATIENCE_MS : lagOf(client)); await sleep(client.pollingInterval)) {
     signal?.throwIfAborted();
     const own = await receiptOf(hash);
-    if (own) return { receipt: own, cancelled: false };
+    if (own) return reported(own, false);
     original ??= await getTransaction(client, { hash }).catch(() => undefined);
     if (!original) continue;
     const other = await (look ??= replacementOf(client, original))().catch(() => undefined),
       receipt = other && (await receiptOf(other.hash));
     if (receipt)
-      return {
+      return reported(
         receipt,
-        cancelled: other.to !== original.to || other.input !== original.input || other.value !== original.value,
-      };
+        other.to !== original.to || other.input !== original.input || other.value !== original.value,
+      );
   }
   throw new TandemError(
     isSent || original

@@ -6,7 +6,7 @@ export * from "./wallet.js";
 export { type BridgeClient, type ChainClient, type Contracts, SYSTEM_BRIDGE } from "./contracts.js";
 export type { DepositList, ListDepositsParameters } from "./deposits.js";
 export type { EnvelopeKeys, EnvelopeOptions } from "./encrypted.js";
-export { NotInBlockError, PartlyDoneError, TandemError } from "./errors.js";
+export { AlreadySentError, NotInBlockError, PartlyDoneError, TandemError } from "./errors.js";
 export type { FaucetParameters } from "./faucet.js";
 export type { OrderId } from "./fills.js";
 export { type FollowParameters, type Followed, followTransaction } from "./follow.js";

@@ -4,6 +4,7 @@ import { estimateGas, getCode, getTransactionCount, sendTransaction } from "viem
 import type { ChainClient } from "./contracts.js";
 import { NotInBlockError, TandemError, decodeRevert } from "./errors.js";
 import { followTransaction } from "./follow.js";
+import { isShown, once } from "./unreported.js";
 import { afterOwnWrites, inTurn, lagOf, recall, remember, sleep } from "./writes.js";
 
 export type Call = { to: Address; data?: Hex; value?: bigint };
@@ -32,7 +33,8 @@ export type StepName =
  * hash comes before a node sees the transaction, and a wallet's once it is sent.
  */
 export type Step = { name: StepName; hash?: Hash; cancelled?: true };
-export type SendOptions = { onStep?: (step: Step) => void };
+/** `again` is the hash of an `AlreadySentError`, and asks for another payment. */
+export type SendOptions = { onStep?: (step: Step) => void; again?: Hash };
 export type WaitOptions<Status> = { onStatus?: (status: Status) => void; signal?: AbortSignal };
 
 export function accountOf(client: ChainClient): Account {
@@ -119,8 +121,17 @@ export async function sendNow(
   const sendAndFollow = async () => {
     const nonce =
       account.type === "local" && !account.nonceManager ? await nextNonce(client, account.address) : undefined;
-    const tell = (hash: Hash) => onStep?.({ name, hash }),
-      hash = await sendTransaction(client, { account: telling(account, tell), ...call, gas, nonce });
+    let signed: Hash | undefined;
+    const tell = (hash: Hash) => {
+      onStep?.({ name, hash });
+      signed = hash;
+    };
+    const hash = await sendTransaction(client, { account: telling(account, tell), ...call, gas, nonce }).catch(
+      async (error: unknown) => {
+        if (signed && (await isShown(client, signed).catch(() => false))) return signed; // only the answer was lost
+        throw error;
+      },
+    );
     if (account.type !== "local") tell(hash);
     const followed = await followTransaction(client, { hash, isSent: true });
     if (nonce !== undefined) remember(client, `nonce ${account.address}`, BigInt(nonce + 1));
@@ -144,7 +155,7 @@ export async function sendNow(
 /** Returns the hash under which it has succeeded. A browser wallet orders its transactions itself. */
 export function send(client: ChainClient, name: StepName, call: Call, options: SendOptions): Promise<Hash> {
   const { type, address } = accountOf(client),
-    work = () => sendNow(client, name, call, options);
+    work = () => once(client, address, name, options, (options) => sendNow(client, name, call, options));
   return type === "local" ? inTurn(client, "sender", address, work) : work();
 }
 

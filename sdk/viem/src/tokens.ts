@@ -13,6 +13,7 @@ import { type BridgeClient, type ChainClient, getContracts } from "./contracts.j
 import { TandemError, ifUnanswered } from "./errors.js";
 import { type Call, OSAKA_SLOT_GAS, type SendOptions, type StepName, accountOf, sendNow } from "./send.js";
 import { twinOf } from "./twins.js";
+import { once } from "./unreported.js";
 import { afterOwnWrites, inTurn, recall, remember } from "./writes.js";
 
 /** Anybody can give a token any name: show its address too. */
@@ -116,7 +117,7 @@ export function sendWithAllowance(
     to: token,
     data: encodeFunctionData({ abi: erc20Abi, functionName: "approve", args: [call.to, value] }),
   });
-  return inTurn(client, "sender", owner, async () => {
+  async function approveAndSend(options: SendOptions): Promise<Hash> {
     const shown = await readContract(client, {
         address: token,
         abi: erc20Abi,
@@ -126,12 +127,13 @@ export function sendWithAllowance(
       left = recall(client, fact) ?? shown,
       allowed = left < shown ? left : shown;
     // Some tokens change an allowance only from or to zero.
-    if (allowed > 0n && allowed < amount) await sendNow(client, "approval reset", approval(0n), parameters);
+    if (allowed > 0n && allowed < amount) await sendNow(client, "approval reset", approval(0n), options);
     // A provider that lags may estimate an approval with the allowance that has since been used up.
-    if (allowed < amount) await sendNow(client, "approval", approval(amount), parameters, OSAKA_SLOT_GAS);
+    if (allowed < amount) await sendNow(client, "approval", approval(amount), options, OSAKA_SLOT_GAS);
     const data = typeof call.data === "function" ? await call.data() : call.data,
-      hash = await sendNow(client, name, { ...call, data }, parameters);
+      hash = await sendNow(client, name, { ...call, data }, options);
     remember(client, fact, allowed > amount ? allowed - amount : 0n);
     return hash;
-  });
+  }
+  return inTurn(client, "sender", owner, () => once(client, owner, name, parameters, approveAndSend));
 }
