@@ -1,5 +1,5 @@
 // The form of a deposit, a withdrawal or a transfer.
-import { type ChainClient, type WithdrawalCost, formatDuration, getAssetBalance } from "@tandem/viem";
+import { type ChainClient, RiskError, type WithdrawalCost, formatDuration, getAssetBalance } from "@tandem/viem";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { formatUnits } from "viem";
@@ -49,7 +49,8 @@ export function BridgeForm({ type, preset, session, history, mode }: Props): JSX
     token = asset.token.value;
   const [recipient, setRecipient] = useState(""),
     [chosen, choose] = useState(0),
-    [consent, setConsent] = useState<{ terms: string; waits: boolean }>();
+    [consent, setConsent] = useState<{ terms: string; waits: boolean }>(),
+    [doubt, setDoubt] = useState<{ payee: string; unless: string; isTrusted: boolean }>();
   const destination = type === "transfer" ? others.find(({ chain }) => !chosen || chain.id === chosen) : undefined;
   const from: ChainClient = type === "deposit" ? client.l1 : client;
   const target: ChainClient | undefined = type === "deposit" ? client : type === "withdrawal" ? client.l1 : destination;
@@ -60,6 +61,9 @@ export function BridgeForm({ type, preset, session, history, mode }: Props): JSX
   const terms = JSON.stringify([target?.chain.id, entered?.value?.risks]),
     waits = Boolean(entered?.value?.standstill),
     accepted = consent?.terms === terms && (consent.waits || !waits);
+  // Trust is for one address on one chain, and is asked for only after a refusal.
+  const payee = JSON.stringify([type, target?.chain.id, token?.l1, recipient.trim()]),
+    doubted = doubt?.payee === payee ? doubt : undefined;
   const balances = useLoaded(
     async () =>
       user &&
@@ -93,16 +97,24 @@ export function BridgeForm({ type, preset, session, history, mode }: Props): JSX
       token: token.l1,
       amount: readAmount(asset.amount, token),
       to,
+      trustRecipient: doubted?.isTrusted,
       onStep: history.recorder(type, task.onStep, { to }),
     };
+    if (entered?.error && !accepted) throw new Error(`${entered.error} Nothing was sent.`);
     if (entered && !accepted) throw new Error("Accept the risks above first.");
     if (entered && !consent?.waits) await checkStandstill(destination ?? client);
     const fast = await speed.confirm(token, parameters.amount);
-    await (destination
-      ? client.transferToChain({ ...parameters, destination, fast })
-      : type === "deposit"
-        ? client.deposit(parameters)
-        : client.withdraw({ ...parameters, fast }));
+    try {
+      await (destination
+        ? client.transferToChain({ ...parameters, destination, fast })
+        : type === "deposit"
+          ? client.deposit(parameters)
+          : client.withdraw({ ...parameters, fast }));
+    } catch (error) {
+      if (error instanceof RiskError && error.option === "trustRecipient")
+        setDoubt({ payee, unless: error.unless, isTrusted: false });
+      throw error;
+    }
     asset.setAmount("");
     return `Your ${type} of ${formatAmount(parameters.amount, token)} is on its way. ${type === "withdrawal" && !fast ? "Claim" : "Follow"} it under Activity.`;
   }
@@ -196,6 +208,14 @@ export function BridgeForm({ type, preset, session, history, mode }: Props): JSX
             text={`I understand these risks${waits ? ", and that my money waits until the chain goes on" : ""}.`}
           />
         </div>
+      )}
+      {doubted && (
+        <Consent
+          id="trusted"
+          accepted={doubted.isTrusted}
+          set={(isTrusted) => setDoubt({ ...doubted, isTrusted })}
+          text={`Pay this contract all the same: I know that ${doubted.unless}.`}
+        />
       )}
       <button id="send" class="primary" aria-disabled={task.state === "busy"}>
         {VERBS[type]} to {target.chain.name}

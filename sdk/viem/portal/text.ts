@@ -1,5 +1,5 @@
 // What the user types and reads.
-import { AlreadySentError, PartlyDoneError, type TokenMetadata } from "@tandem/viem";
+import { AlreadySentError, PartlyDoneError, RiskError, type TokenMetadata } from "@tandem/viem";
 import { type Address, BaseError, HttpRequestError, formatUnits, getAddress, isAddress, parseUnits } from "viem";
 
 export const short = (hex: string): string => `${hex.slice(0, 6)}…${hex.slice(-4)}`;
@@ -37,6 +37,7 @@ export function explain(error: unknown): string {
   if (error instanceof PartlyDoneError) return `${explain(error.cause)} ${error.message}`;
   if (error instanceof AlreadySentError)
     return `You have sent this already, as ${error.hash}. To send it once more, reload the page.`;
+  if (error instanceof RiskError) return error.risk;
   const root = (error instanceof BaseError ? error.walk() : error) as { code?: number; message?: string } | undefined;
   if (root?.code === 4001) return "You declined in your wallet.";
   const request = error instanceof BaseError && error.walk((cause) => cause instanceof HttpRequestError);

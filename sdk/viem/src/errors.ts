@@ -30,6 +30,18 @@ export class AlreadySentError extends TandemError {
   }
 }
 
+/** A refusal that the caller can overrule with `option`, if it knows better than `risk` says. */
+export class RiskError extends TandemError {
+  constructor(
+    readonly risk: string,
+    readonly unless: string,
+    readonly option: "trustRecipient" | "trustToken",
+    revert?: string,
+  ) {
+    super(`${risk} If ${unless}, set ${option}.`, revert);
+  }
+}
+
 const ADVICE: Record<string, string> = {
   AlreadyClaimed: "It has been claimed already.",
   AlreadyDelivered: "It has been delivered already.",

@@ -18,7 +18,16 @@ import { TandemError } from "./errors.js";
 import { type RecipientOptions, checkCall, checkExistsThere, checkOwned } from "./loss.js";
 import { checkEscape } from "./risks.js";
 import { type Call, type SendOptions, accountOf, estimate, isContract, recipientOf, send } from "./send.js";
-import { type Asset, checkAmount, checkNotToken, checkNotTwin, isToken, sendWithAllowance } from "./tokens.js";
+import {
+  type Asset,
+  type TokenOptions,
+  checkAmount,
+  checkNotRebasing,
+  checkNotToken,
+  checkNotTwin,
+  isToken,
+  sendWithAllowance,
+} from "./tokens.js";
 import { twinOf } from "./twins.js";
 import { afterOwnWrites, inTurn, recall, remember } from "./writes.js";
 
@@ -26,7 +35,7 @@ import { afterOwnWrites, inTurn, recall, remember } from "./writes.js";
 export type FeeOptions = SendOptions & { maxFee?: bigint };
 /** `gas` is the limit on L2. With it, no node of L2 tries the call, and fewer losses are known. */
 export type RequestOptions = FeeOptions & { gas?: bigint };
-export type DepositParameters = Asset & RequestOptions & RecipientOptions;
+export type DepositParameters = Asset & RequestOptions & RecipientOptions & TokenOptions;
 
 export const Kind = { call: 0, signed: 1, spend: 2, refundable: 3 } as const;
 type Shape = { kind: number; gas: bigint; bytes: number; count?: bigint };
@@ -156,6 +165,7 @@ export async function deposit(client: BridgeClient, parameters: DepositParameter
   checkOwned(contracts, to);
   await Promise.all([checkAmount(l1, parameters), checkEscape(client), gas ?? checkRecipientOnL2(client, to)]);
   await checkExistsThere(l1, client, parameters);
+  await checkNotRebasing(l1, parameters);
   if (!isToken(token)) {
     const call = { to, value: amount };
     return submit(client, Kind.call, gas ?? (await l2Gas(client, call, true)), call, parameters);

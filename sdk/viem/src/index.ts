@@ -6,7 +6,7 @@ export * from "./wallet.js";
 export { type BridgeClient, type ChainClient, type Contracts, SYSTEM_BRIDGE } from "./contracts.js";
 export type { DepositList, ListDepositsParameters } from "./deposits.js";
 export type { EnvelopeKeys, EnvelopeOptions } from "./encrypted.js";
-export { AlreadySentError, NotInBlockError, PartlyDoneError, TandemError } from "./errors.js";
+export { AlreadySentError, NotInBlockError, PartlyDoneError, RiskError, TandemError } from "./errors.js";
 export type { FaucetParameters } from "./faucet.js";
 export type { OrderId } from "./fills.js";
 export { type FollowParameters, type Followed, followTransaction } from "./follow.js";
@@ -22,7 +22,7 @@ export { type ChainMode, formatDuration } from "./risks.js";
 export type { TandemRpcSchema } from "./rpc.js";
 export type { Call, SendOptions, Step, StepName, WaitOptions } from "./send.js";
 export type { Expected, Happened, Timeline, TimelineStep } from "./timeline.js";
-export type { Asset, BridgedToken, TokenMetadata } from "./tokens.js";
+export type { Asset, BridgedToken, TokenMetadata, TokenOptions } from "./tokens.js";
 export type { TransferId, TransferParameters, TransferStage, TransferStatus } from "./transfers.js";
 export type { Volition } from "./volition.js";
 export type {

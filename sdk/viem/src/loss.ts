@@ -3,11 +3,11 @@ import { type Address, type Hex, decodeFunctionData, erc20Abi, isAddress, isAddr
 import { getCode } from "viem/actions";
 import { l2BridgeAbi, reservedAddresses, systemBridgeAbi } from "./abi.js";
 import { type BridgeClient, type ChainClient, type Contracts, SYSTEM_BRIDGE, getContracts } from "./contracts.js";
-import { TandemError, ifUnanswered } from "./errors.js";
+import { RiskError, TandemError, ifUnanswered } from "./errors.js";
 import { rpc } from "./rpc.js";
 import { type Call, estimate, isContract } from "./send.js";
 import { checkNotToken, checkNotTwin } from "./tokens.js";
-import { twinOf } from "./twins.js";
+import { isTokenTwin, twinOf } from "./twins.js";
 
 /** `trustRecipient` pays a contract that is missing where the money arrives, or that must redirect its withdrawal. */
 export type RecipientOptions = { to?: Address; trustRecipient?: boolean };
@@ -120,7 +120,9 @@ export async function checkCall(
   checkOwned(contracts, payee);
   await refuseWithoutCode(payee, reservedOf(payee)?.name);
   // Only a twin knows what to do with itself.
-  const isTwin = [zeroAddress, to].some((token) => isAddressEqual(payee, twinOf(token).address));
+  const isTwin =
+    [zeroAddress, to].some((token) => isAddressEqual(payee, twinOf(token).address)) ||
+    (!secret && (await isTokenTwin(client, payee)));
   refuse(payee, isTwin && !isAddressEqual(payee, to) && "an off-chain twin");
 }
 
@@ -131,9 +133,10 @@ export async function checkExistsThere(
   { to, trustRecipient }: RecipientOptions,
 ): Promise<void> {
   if (to && !trustRecipient && (await isContract(source, to)) && !(await getCode(target, { address: to }))) {
-    throw new TandemError(
-      `It would be lost: ${to} is a contract on ${source.chain.name}, and has no code on ${target.chain.name}. ` +
-        "If its owner has that address there too, set trustRecipient.",
+    throw new RiskError(
+      `It would be lost: ${to} is a contract on ${source.chain.name}, and has no code on ${target.chain.name}.`,
+      "its owner has that address there too",
+      "trustRecipient",
     );
   }
 }
@@ -146,9 +149,10 @@ export async function checkTakesEther(
   if (!to || trustRecipient || !(await isContract(client.l1, to))) return;
   const { bridge } = await getContracts(client);
   if ((await estimate(client.l1, bridge.address, { to, value: amount }, true).catch(ifUnanswered(null))) === null) {
-    throw new TandemError(
-      `It would be lost: ${to} is a contract that refuses ether on L1. If it can redirect the withdrawal, set ` +
-        "trustRecipient.",
+    throw new RiskError(
+      `It would be lost: ${to} is a contract that refuses ether on L1.`,
+      "it can redirect the withdrawal",
+      "trustRecipient",
       "PaymentRefused",
     );
   }

@@ -14,7 +14,14 @@ import { TandemError, ifUnanswered } from "./errors.js";
 import { type FeeOptions, prepareTokenDeposit } from "./inbox.js";
 import { despiteLag } from "./lag.js";
 import { type SendOptions, estimate, send } from "./send.js";
-import { checkAmount, getAssetBalance, l2TokenOf, sendWithAllowance } from "./tokens.js";
+import {
+  type TokenOptions,
+  checkAmount,
+  checkNotRebasing,
+  getAssetBalance,
+  l2TokenOf,
+  sendWithAllowance,
+} from "./tokens.js";
 import { getDataMode } from "./volition.js";
 import { afterOwnWrites } from "./writes.js";
 
@@ -33,7 +40,7 @@ export type Mirror = {
   circulating: bigint;
 };
 export type MirrorOrigin = { home: number; token: Address };
-export type WrapParameters = { token: Address; amount: bigint } & SendOptions;
+export type WrapParameters = { token: Address; amount: bigint } & SendOptions & TokenOptions;
 type Metadata = ContractFunctionReturnType<typeof lockboxAbi, "view", "metadataOf">;
 
 const SUPPLY = 1n << 128n;
@@ -149,6 +156,7 @@ export async function wrapToken(client: BridgeClient, parameters: WrapParameters
       "MirrorUnbacked",
     );
   await checkAmount(client, parameters);
+  await checkNotRebasing(client, parameters);
   return sendWithAllowance(client, "wrap", wrapCall(lockbox, token, amount), parameters);
 }
 

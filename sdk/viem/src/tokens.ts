@@ -6,11 +6,12 @@ import {
   erc20Abi,
   erc20Abi_bytes32,
   hexToString,
+  parseAbiItem,
   zeroAddress,
 } from "viem";
 import { getBalance, getCode, readContract } from "viem/actions";
 import { type BridgeClient, type ChainClient, getContracts } from "./contracts.js";
-import { TandemError, ifUnanswered } from "./errors.js";
+import { RiskError, TandemError, ifUnanswered } from "./errors.js";
 import { type Call, OSAKA_SLOT_GAS, type SendOptions, type StepName, accountOf, sendNow } from "./send.js";
 import { twinOf } from "./twins.js";
 import { once } from "./unreported.js";
@@ -21,6 +22,9 @@ export type TokenMetadata = { name: string; symbol: string; decimals: number };
 export type BridgedToken = TokenMetadata & { l1: Address; l2: Address };
 /** `amount` is in the smallest unit. Without `token`, or with the zero address, it is ether. */
 export type Asset = { token?: Address; amount: bigint };
+
+/** `trustToken` takes in a token that seems to rebase. */
+export type TokenOptions = { trustToken?: boolean };
 
 export const isToken = (token?: Address): token is Address => token !== undefined && token !== zeroAddress;
 
@@ -98,6 +102,30 @@ export async function checkAmount(client: ChainClient, { token, amount }: Asset)
   await afterOwnWrites(client, async () => {
     if (amount > (await getAssetBalance(client, { token }))) throw refusal;
   });
+}
+
+/** Rebasing tokens keep shares, and show them: Lido's stETH, Aave's and Ampleforth's tokens, and Origin's. */
+const SHARES = ["sharesOf", "scaledBalanceOf", "creditsBalanceOf"] as const;
+
+/** The contract that takes such a token would hold more or less than it owes. */
+export async function checkNotRebasing(client: ChainClient, asset: Asset & TokenOptions): Promise<void> {
+  const { token, trustToken } = asset;
+  if (!isToken(token) || trustToken) return;
+  const read = (name: (typeof SHARES)[number] | "balanceOf") =>
+    readContract(client, {
+      address: token,
+      abi: [parseAbiItem(`function ${name}(address) view returns (uint256)` as string)],
+      functionName: name,
+      args: [accountOf(client).address],
+    }).catch(ifUnanswered(null));
+  const shares = (await Promise.all(SHARES.map(read))).find((one) => one !== null);
+  if (shares !== undefined && shares !== (await read("balanceOf"))) {
+    throw new RiskError(
+      "The token rebases, so its yield would be lost, or the last holders' money. Use its wrapped form.",
+      "its balances change only by transfers",
+      "trustToken",
+    );
+  }
 }
 
 /**

@@ -6,7 +6,7 @@ import type { ChainClient } from "./contracts.js";
 import { TandemError } from "./errors.js";
 import { rpc } from "./rpc.js";
 import { type SendOptions, accountOf, send } from "./send.js";
-import { type Asset, checkAmount, isToken, sendWithAllowance } from "./tokens.js";
+import { type Asset, type TokenOptions, checkAmount, checkNotRebasing, isToken, sendWithAllowance } from "./tokens.js";
 import { FACTORY, twinOf } from "./twins.js";
 import { afterOwnWrites, inTurn } from "./writes.js";
 
@@ -45,10 +45,11 @@ async function openTwin(client: ChainClient, token: Address = zeroAddress) {
 }
 
 /** Into the twin, which its first user creates. A twin has no forced exit. */
-export async function moveOffChain(client: ChainClient, parameters: Asset & SendOptions): Promise<Hash> {
+export async function moveOffChain(client: ChainClient, parameters: Asset & SendOptions & TokenOptions): Promise<Hash> {
   const { token, amount } = parameters,
     { address, creation } = await openTwin(client, token);
   await checkAmount(client, parameters);
+  await checkNotRebasing(client, parameters);
   await inTurn(client, "creation", address, async () => {
     if (await getCode(client, { address })) return;
     // It fails if somebody was faster, or if the node has only lagged.
