@@ -48,8 +48,8 @@ static void read_duty(struct duty *d, const struct node_ops_view *v)
         d->state = STANDBY;
     else if (!d->own.self && knows_membership)
         d->state = NOT_IN_SET;
-    else if (v->core.mode == BFT_MODE_ACTIVE && v->signer_error == NULL && v->has_voted &&
-             v->vote_age_ns < node_ops_stopped_after(v))
+    else if (v->core.mode == BFT_MODE_ACTIVE && v->signer_error == NULL &&
+             v->storage_error == NULL && v->has_voted && v->vote_age_ns < node_ops_stopped_after(v))
         d->state = v->slow_signature_ms > 0 ? SLOW : SIGNING;
     else
         d->state = NOT_SIGNING;

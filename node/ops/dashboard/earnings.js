@@ -31,7 +31,7 @@ export async function earningsCards(status, address, isOwn, firstDay) {
       days.length > 0 && make("div", "earnings", table(["Day", "Earned", ...isOwn ? ["Proving", "Gas on L1"] : []],
         days.map(d => [d.date, ...[d.earned, ...isOwn ? [d.proving, d.gas] : []].map(inEther)]))),
       make("p", "dim", `What L1 had distributed by ${time(1000 * read.l1Time)}, as in `,
-        code("tandem validator report"), ". Fees are distributed once their batch is settled."),
+        code("tandem validator report"), ". Fees are distributed once their batch is settled. Proving is paid on top of what is earned."),
       read.isPruned && make("p", "warn", "L1's endpoint has pruned the events of earlier days."),
       silence && make("p", "", "Gas on L1: ", silence)),
     days.length > 0 && make("div", "charts", moneyChart("Earned", "earned"), isOwn && moneyChart("Gas on L1", "gas"))];
