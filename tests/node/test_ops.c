@@ -613,6 +613,11 @@ Test(ops, the_duty_is_told_apart_from_readiness)
     v->vote_age_ns = 9999 * MS;
     expect_duty("signing", "null");
     expect_on("/status", 200, "\"chain_needs_node\":false,\"last_vote_age_ms\":9999");
+    v->storage_error = "the disk is full";
+    expect_duty("not_signing", "\"the disk is full");
+    v->storage_error = NULL;
+    v->slow_signature_ms = 167;
+    expect_duty("slow", "\"a signature takes 167 ms");
     v->vote_age_ns += MS;
     expect_duty("not_signing", "\"blocks come without its votes");
     expect_on("/readyz", 200, "ready");

@@ -100,6 +100,7 @@ class Chain(Faults):
         page.finishes("#activity", "Found 1")
         page.awaits(".item", "Deposit3 ETH")
         self.assertEqual(len(page.texts(".item")), 1)
+        page.look("found")
 
     def test_2_a_message_of_the_portal_goes_when_the_user_moves_on(self):
         page = self.browser
@@ -138,6 +139,7 @@ class Chain(Faults):
         until("the next epoch", lambda: net.height() > EPOCH + 2)
         self.open("block/5")
         browser.shows("of epoch")
+        browser.look("earlier-epoch")
         leader = next(v for v in net.node_status()["validators"] if v["name"] == browser.facts("#page")["Leader"])
         made = [int(net.l2("tandem_getTurns", leader["address"], hex(last))["blocks"], 16) for last in (4, 5)]
         self.assertEqual(made[1], made[0] + 1)
@@ -145,6 +147,7 @@ class Chain(Faults):
         until("the batch", lambda: browser.value("location.hash") == "#/batch/0")
         self.open("search/0x" + "ee" * 32)
         browser.shows("Nothing found")
+        browser.look("nothing-found")
 
         def requests(path):
             return browser.value(f"performance.getEntriesByName(location.origin + '{path}').length")
@@ -219,6 +222,7 @@ class Chain(Faults):
         self.assertEqual(net.l1.balance(self.user.address), before + 10 * ETHER)
         page.awaits("#form", "What is shown is from", "Timenot known")
         page.look("faucet")
+        page.press("send", "Nothing was sent", "1")
 
 
 if __name__ == "__main__":

@@ -2,11 +2,14 @@
 """What an operator gives to the pages, and the portal in Chromium with a withdrawal that mock proofs settle.
 tests/testnet/portal_walk.py has its other flows.  Usage: test_portal.py TANDEM"""
 import base64
+import contextlib
+import http.client
 import json
 import re
 import shutil
 import sys
 import unittest
+import urllib.parse
 
 from tests.lib.anvil import NO_FOUNDRY, cast
 from tests.lib.counted import run_counted
@@ -16,6 +19,7 @@ from tests.lib.portal import Portal
 from tests.lib.settlement import PROVEN
 from tools.lib.abi import BATCH, address_of, topic
 from tools.lib.process import run
+from tools.lib.rpc import exchange, request
 from tools.lib.server import Server
 from tools.lib.waiting import until
 from tools.lib.wallet import CHAIN_ID, FRIEND, PAYEE
@@ -210,6 +214,36 @@ class Page(unittest.TestCase):
         for cost, paid, gwei in zip(re.findall(r"about ([\d.]+) ETH", said), (sent, receipt), (1, 10), strict=True):
             self.assertAlmostEqual(float(cost) * 1e9 / gwei / int(paid["gasUsed"], 16), 1.15, delta=0.15)
         page.photograph("claimed")
+
+    def test_l1_answers_no_strangers_page(self):
+        upgrade = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
+                   "Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ=="}
+        for headers, expected in (({"Origin": "http://localhost:5173"}, [200, 101]),
+                                  ({"Origin": "https://stranger.example"}, [403, 403]),
+                                  ({"Host": "stranger.example"}, [403, 403])):
+            self.assertEqual([exchange(self.net.l1, request("eth_chainId"), headers)[0],
+                              exchange(self.net.l1, None, headers | upgrade)[0]], expected, headers)
+        address = urllib.parse.urlsplit(str(self.net.l1)).netloc
+        with contextlib.closing(http.client.HTTPConnection(address)) as picture:
+            picture.request("GET", "/", headers={"Connection": "keep-alive"})
+            self.assertTrue(picture.getresponse().will_close, "a page could send its next request unchecked")
+
+    def test_a_refused_recipient_is_paid_on_the_users_word(self):
+        net, page, contracts = self.net, self.page, [address_of(0xc0de + i) for i in (1, 2)]
+        self.addCleanup(page.value, "localStorage.clear()")
+        page.value("localStorage.clear()")
+        self.setUp()
+        page.install_wallet()
+        sent = len(page.sent)
+        for contract in contracts:  # the word counts for one address
+            net.l1.set_code(contract, "0x5f5ffd")
+            page.fill("recipient", contract)
+            page.press("send", "refuses ether on L1.", "1")
+            page.click("#trusted")
+        self.assertNotIn("trustRecipient", page.shows("Pay this contract all the same"))
+        page.look("recipient")
+        page.press("send", "on its way", "1")
+        self.assertEqual(len(page.sent), sent + 1)
 
     def test_what_a_search_finds_is_listed_newest_first(self):
         net, page = self.net, self.page

@@ -170,7 +170,7 @@ class RemoteSigner(unittest.TestCase):
         signer, nodes = Home(self, "signer2", key=1), [Home(self, "first"), Home(self, "second")]
         signer.options |= {"signer.listen": free_address(), "signer.nodes": ",".join(node.id for node in nodes)}
         for node in nodes:
-            node.options |= {"signer.remote": f"{signer.id}@{signer.options['signer.listen']}", "signer.yield": "true"}
+            node.options["signer.remote"] = f"{signer.id}@{signer.options['signer.listen']}"
         signer.start("signer")
         return nodes
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/core/hex.h"
+#include "chain/twin/twin.h"
 #include "executor/volition.h"
 #include "l1/calls/loss.h"
 #include "l1/calls/order.h"
@@ -450,6 +451,26 @@ Test(old_chain, a_twin_takes_ether_once_it_exists_and_no_plain_transfer_of_its_t
                           "\"0x" ETHER_TWIN "\":{\"code\":\"0x5b5b5b5b5b5b5b5b\"}")[0],
                  '"');
     expect_verdict(&transfer, "the token's off-chain twin");
+}
+
+Test(old_chain, a_twin_that_exists_takes_no_other_token)
+{
+    static char text[2u * NODE_TWIN_CREATION_BYTES_MAX + 100u];
+    static struct node_twin twin;
+    const struct td_addr l2_bridge = address(L2_BRIDGE), on_l1 = address(TOKEN);
+    const struct td_addr token = node_l1_bridged_token(&l2_bridge, &on_l1);
+    const struct row rows[] = {
+        {FRIEND, 0, TRANSFER, {TOKEN_TWIN, "7"}, "a token's off-chain twin"},
+        {L2_BRIDGE, 0, SEND, {"2", FRIEND, TOKEN_TWIN, "7", "c0", "1", "0"}, "a token's off-chain"},
+        {"8001", 7, "withdraw(address)", {TOKEN_TWIN}, "a token's off-chain twin"}};
+    node_twin_of(&twin, &token);
+    cr_assert_eq(td_hex_encode(text, sizeof text, TD_HEX_PREFIXED, twin.creation + 32,
+                               twin.creation_len - 32u),
+                 TD_OK);
+    const char *code = rpc_call(&w, 0, "eth_call", "{\"data\":\"%s\"}", text);
+    snprintf(text, sizeof text, "\"0x" TOKEN_TWIN "\":{\"code\":%s}", code);
+    for (size_t i = 0; i < COUNT(rows); i++)
+        EXPECT_IN(simulate("eth_estimateGas", &rows[i], text), rows[i].expected);
 }
 
 Test(old_chain, only_a_creation_or_a_development_chain_does_without_a_chain_id)

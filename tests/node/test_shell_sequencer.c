@@ -280,6 +280,16 @@ Test(sequencer, an_old_backup_signs_nothing_even_after_it_has_synced)
     cr_expect(after.vote.height == before.vote.height && after.vote.round == before.vote.round);
 }
 
+Test(sequencer, without_an_l1_a_lost_guard_does_not_begin_the_chain_anew)
+{
+    init();
+    bed.genesis->development = false;
+    bed.genesis->contract = (struct td_addr){};
+    bed.node[0].lost_guard = true;
+    shell_bed_start(&bed, 0);
+    cr_expect(refuses("sequencer.followers is empty"));
+}
+
 Test(sequencer, on_a_production_chain_it_signs_only_with_a_follower)
 {
     init();

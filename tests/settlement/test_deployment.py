@@ -300,9 +300,10 @@ class Case(unittest.TestCase):
         for other in (["--admission", STRANGER], ["--stake-unit", "2ether"]):
             self.assertIn("another --admission or --stake-unit", self.tandem(*create, *validium, STRANGER, *other,
                                                                              code=78))
-        self.tandem(*create, *validium, STRANGER)
+        self.assertEqual(self.tandem(*create, *validium, STRANGER, "--json")["status"], "deployed")
         self.assertIn("on L1 already", self.tandem(*create, *validium, STRANGER))
-        self.assertIn("on L1 already", self.tandem(*create))
+        said = self.tandem(*create, "--json")
+        self.assertEqual((said["status"], said["chainId"]), ("already deployed", 78))
         self.assertIn("is a validium", self.tandem(*create, "--data", "rollup", code=1))
         self.assertIn("another committee", self.tandem(*create, *validium, DEPLOYER, code=1))
         home = self.net / "validium"

@@ -3,6 +3,7 @@
 contracts. The test plays the filler, so that it decides which orders are filled.
 NO PROOFS: the network's own L1 gets a verifier that accepts everything."""
 import contextlib
+import re
 import signal
 import unittest
 
@@ -81,6 +82,10 @@ class Walk(unittest.TestCase):
     def node_that_says(self, method, result):
         quirk = lambda asked, _: asked == method and {"result": result}  # noqa: E731
         return self.a.enter_context(Endpoint(self.a.l2.url, quirk)).url
+
+    def remote(self, rpc, quirk=None):
+        """That node, under a name of loopback that a command does not know as one."""
+        return self.a.enter_context(Endpoint(rpc.url, quirk)).url.replace("127.0.0.1", "node.localhost")
 
     def node_without_orders(self):
         def quirk(method, params):
@@ -428,6 +433,55 @@ class Walk(unittest.TestCase):
         self.assertIn("makes no sense", command.result(69)["error"])
         passed("a transfer is delivered only if L1 has it at the place that the node names")
 
+    def remote_nodes(self) -> None:
+        a = self.a
+        flags = *self.user.flags(), "--contract", a.chain, "--rpc", self.remote(a.l2)
+        deliver = "deliver", self.filled_transfer, "--destination-rpc"
+        for words, status in ((("withdraw", "1gwei"), "executed"), (("deposit", "1gwei"), "executed"),
+                              ((*deliver, self.b.l2), "delivered"), (("claim", self.plain), "already claimed")):
+            for trust, expected in ((), ["unconfirmed", status]), (("--trust-nodes",), [status, None]):
+                said = a.start("bridge", *words, *flags, *trust).result()
+                said, = said.get("claims", [said])
+                self.assertEqual([said["status"], said.get("nodeSays")], expected)
+        self.assertEqual(self.bridge(*deliver, self.remote(self.b.l2))["status"], "unconfirmed")
+        passed("a remote node's word is not reported as an outcome")
+
+    def invented_reverts(self) -> None:
+        a, user = self.a, self.user
+
+        def reverts(method, params):
+            if method == "eth_getTransactionReceipt" and (receipt := a.l2(method, *params)):
+                return {"result": receipt | {"status": "0x0"}}
+        nonce = a.l2.nonce(user.address)
+        flags = *user.flags(), "--contract", a.chain, "--rpc", self.remote(a.l2, reverts)
+        for _ in range(2):
+            command = a.start("bridge", "withdraw", "2gwei", *flags)
+            command.result(1)
+            self.assertEqual(a.l2.nonce(user.address), nonce + 1)
+        again = re.search(r"--again (0x\w+)", command.text())[1]
+        self.assertEqual(self.bridge("withdraw", "2gwei", "--again", again)["status"], "executed")
+        passed("a revert that a remote node reports causes no second payment")
+
+    def false_fees(self) -> None:
+        a, words = self.a, ("withdraw", "3gwei", "--fee", "7wei")
+        command, tx, order = self.waiting(*words)
+        command.stop(signal.SIGKILL)
+        real = a.l2("tandem_getWithdrawal", tx)
+        liar = self.node_that_says("tandem_getWithdrawal", real | {"order": real["order"] | {"fee": "0x0"}})
+        self.refuses("makes no sense", *words, "--fast", "--no-wait", code=69, rpc=liar)
+        self.assertEqual(self.sent(*words), (tx, order))
+        passed("a resumed order has the fee that was signed")
+
+    def rebasing(self) -> None:
+        a, shares = self.a, calldata("sharesOf(address)", self.user.address)
+        for layer, flag, *words in ((a.l1, "--l1", "deposit", "1", "--token", a.token, "--no-wait"),
+                                    (a.l2, "--rpc", "wrap", "1", "--token", self.token)):
+            with Endpoint(str(layer), lambda _, params: shares in str(params) and {"result": "0x" + "01" * 32}) as node:
+                command = "bridge", *words, *self.user.flags(), flag, node.url
+                self.assertIn("the token rebases", a.start(*command).result(1)["error"])
+                a.start(*command, "--trust-token").result()
+        passed("a token that shows shares is taken in only on the sender's word")
+
     def token_returns(self):
         a, user = self.a, self.user
         self.assertEqual(claim(user, "--token", self.token), [100 * ETHER, 20 * ETHER])
@@ -445,4 +499,5 @@ if __name__ == "__main__":
         walk = Walk(pair)
         play(walk.before_the_contracts_exist, walk.export_and_wrap, walk.three_addresses, walk.connect, walk.refusals,
              walk.recipients, walk.stored_and_not_sent, walk.filled, walk.unfilled, walk.claims, walk.deliveries,
-             walk.false_deliveries, walk.token_returns)
+             walk.false_deliveries, walk.token_returns, walk.remote_nodes, walk.invented_reverts, walk.false_fees,
+             walk.rebasing)

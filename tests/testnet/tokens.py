@@ -112,6 +112,24 @@ class Keys(WithToken):
                     self.assertEqual(signer.stop(), 0)
                 self.assertFalse(self.hsm.has_session())
 
+    def test_a_second_signer_does_not_get_the_key_of_a_token(self):
+        genesis, homes = self.folder / "genesis.json", [self.home, self.folder / "copy"]
+        self.tandem("genesis", "new", "--profile", "development", "--no-l1", "--genesis", genesis)
+        self.tandem("init", "--validator", "--genesis", genesis, "--node", "ab" * 32, "--signer.keystore", self.uri,
+                    "--signer.password_file", self.hsm.pin)
+        self.tandem("genesis", "add-validator", self.home / "registration.json", "--genesis", genesis)
+        self.tandem("init", "--genesis", genesis)
+        self.tandem("guard", "new", "--never-signed")
+        shutil.copytree(*homes)
+        first, second = ((TANDEM, "signer", "--home", home, "--signer.listen", free_address()) for home in homes)
+        with Process(*first) as signer:
+            signer.says("signer ready")
+            with Process(*second) as other:
+                until("an end or a start", lambda: other.poll() is not None or "signer ready" in other.text())
+                self.assertIn("another signer uses this key", other.text())
+        with Process(*second) as other:
+            other.says("signer ready")
+
     def test_a_pin_in_the_uri_is_refused_and_not_shown(self):
         for uri in f"{self.uri}&pin-value={PIN}", self.uri.replace("?", f";pin-value={PIN}?"):
             self.assertNotIn(PIN, self.account(uri, code=78))
@@ -213,6 +231,9 @@ class Networks(WithToken):
         self.hsm.fault("crawling")
         signer.says("code=T6004")
         self.grow()
+        for fault, state in ("crawling", "slow"), ("", "signing"):
+            self.hsm.fault(fault)
+            until(state, lambda: self.net.node_status()["duty"]["state"] == state)
 
     def test_a_withdrawal_is_settled_and_a_lost_transaction_sent_again_unchanged(self):
         net, uri = self.net, self.hsm.put("account", KEY)

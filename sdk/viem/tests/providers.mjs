@@ -3,7 +3,16 @@
 // token of the account's that is not exported yet, it tries mirrors and orders instead, for portal_walk.py.
 import assert from "node:assert/strict";
 import { connect, encryptTransaction, followTransaction, selectChain, tandemActions, testTokenAbi } from "@tandem/viem";
-import { createWalletClient, custom, isHex, keccak256, toHex } from "viem";
+import {
+  createWalletClient,
+  custom,
+  encodeFunctionData,
+  erc20Abi,
+  isHex,
+  keccak256,
+  toFunctionSelector,
+  toHex,
+} from "viem";
 import { generatePrivateKey, privateKeyToAccount } from "viem/accounts";
 
 const { KEY, RPC, L1, TOKEN: token, OWN: own } = process.env;
@@ -142,6 +151,53 @@ async function tellsTheHashAlthoughTheNodeDoesNotAnswer() {
   assert.equal(receipt.to, to.toLowerCase());
 }
 
+/** The node takes the transaction, and is silent for a moment, or until the action has thrown. */
+async function paysOnceAfterALostAnswer() {
+  let silent, lasts, hash;
+  const user = behind(async (call) => {
+    if (silent) throw new Error("no answer");
+    if (call.method !== "eth_sendRawTransaction") return undefined;
+    hash = await client.request(call);
+    silent = lasts;
+    throw new Error("no answer");
+  }).extend(tandemActions({ l1 }));
+  assert.equal(await user.withdraw({ amount: 2n }), hash);
+  const nonce = await client.getTransactionCount(account),
+    order = { amount: 3n };
+  lasts = true;
+  await assert.rejects(user.withdraw(order), /no answer/);
+  for (let i = 0; i < 2; i++) await assert.rejects(client.withdraw(order), { hash });
+  await client.withdraw({ amount: 4n });
+  await client.withdraw({ ...order, again: hash });
+  silent = false;
+  await assert.rejects(user.withdraw(order), /no answer/);
+  await followTransaction(client, { hash });
+  await client.withdraw(order);
+  assert.equal(await client.getTransactionCount(account), nonce + 5);
+}
+
+async function refusesAnotherTokensTwin() {
+  const { l2 } = await client.getBridgedToken({ address: token });
+  await client.moveOffChain({ token: l2, amount: 1n });
+  const { address: twin } = await client.getTwin({ token: l2 }),
+    data = encodeFunctionData({ abi: erc20Abi, functionName: "transfer", args: [twin, 1n] }),
+    call = { to, data, gas: 100_000n };
+  await assert.rejects(client.forceCall(call), /would be lost/);
+  await assert.rejects(client.sendTransaction(call), /a token's off-chain twin/);
+  await client.moveOnChain({ token: l2, amount: 1n });
+}
+
+async function refusesATokenThatRebases() {
+  const { l2 } = await client.getBridgedToken({ address: token }),
+    shares = toFunctionSelector("scaledBalanceOf(address)"),
+    user = behind(({ params }) => (params?.[0]?.data?.startsWith(shares) ? toHex(77, { size: 32 }) : undefined)).extend(
+      tandemActions({ l1 }),
+    );
+  await assert.rejects(user.moveOffChain({ token: l2, amount: 1n }), /rebases/);
+  await user.moveOffChain({ token: l2, amount: 1n, trustToken: true });
+  await user.moveOnChain({ token: l2, amount: 1n });
+}
+
 if (own) {
   await wrapsAndFillsThroughLaggingProviders();
 } else {
@@ -150,4 +206,7 @@ if (own) {
   await refusesAnotherChainWithItsId();
   await refusesEtherForAnAddressWithoutItsCode();
   await tellsTheHashAlthoughTheNodeDoesNotAnswer();
+  await paysOnceAfterALostAnswer();
+  await refusesAnotherTokensTwin();
+  await refusesATokenThatRebases();
 }
