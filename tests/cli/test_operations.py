@@ -23,7 +23,7 @@ FLAG = re.compile(r"--?[a-z][a-z0-9_.-]*")
 # Words that follow "tandem" in a sentence or a key's seed.
 NO_COMMANDS = {"development", "software", "load", "needs"}
 GENESIS_FIELDS = {"l1.contract", "l1.deployer", "l1.factory"}
-HIDDEN = {"testnet": {"filler", "gateway"}}
+HIDDEN = {"testnet": {"door", "filler", "gateway"}}
 GETH_OPTIONS = {"rpc.txfeecap"}
 
 
