@@ -36,7 +36,7 @@ export const title = (text, ...buttons) => make("div", "title", make("h2", "", t
 export const pager = (...buttons) => make("div", "pager", buttons);
 export const blockLink = height => link(["block", BigInt(height)], String(BigInt(height)));
 export const batchLink = number => link(["batch", BigInt(number)], String(BigInt(number)));
-export const notice = (heading, text) => [title(heading), card("", make("div", "", text))];
+export const notice = (heading, text) => [title(heading), card("", make("div", "notice", text))];
 
 export function shortCode(text) {
   const element = code(short(text));
