@@ -150,7 +150,7 @@ static bool explain_order(struct l1_session *s, const struct crossing *c)
         return false;
     if (td_addr_is_zero(&record.payee)) {
         /* A fill may still come first, or another's delivery has just cleared the payee. */
-        if (head.time <= c->order.fill_by || record.settled)
+        if (head.time <= c->order.fill_by || record.settled || !bridge_trusts_nodes(s))
             return true;
         session_put_amount(c->report, "arrives", &c->order.amount);
         session_say(s, "nobody has filled this order, so its recipient gets the whole %s",
