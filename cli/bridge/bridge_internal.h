@@ -52,6 +52,10 @@ const char *bridge_amount_print(char out[BRIDGE_AMOUNT_BYTES], const struct brid
 /* Fails if `have`, the sender's balance `where`, is below `need`. */
 bool bridge_asset_covers(struct l1_session *s, const struct bridge_asset *asset, const char *where,
                          const struct td_wei *have, const struct td_wei *need);
+/* Ends the command if the token, of which the sender has `balance`, shows that it rebases: the
+ * contract that takes it would hold more or less than it owes. */
+bool bridge_check_rebasing(struct l1_session *s, const struct bridge_asset *asset,
+                           const struct td_wei *balance);
 void bridge_asset_put(json_t *object, const struct bridge_asset *asset,
                       const struct td_wei *amount);
 /* Lets `spender` take `amount` of the sender's token, on L2 or L1, unless it may already. */
@@ -167,10 +171,19 @@ bool bridge_prepare_token_deposit(struct l1_session *s);
 /* Computes the ether to send with Bridge.depositToken. */
 bool bridge_token_deposit_fee(struct l1_session *s, struct td_wei *out);
 
-/* ---- withdraw.c */
+/* ---- outcome.c */
 
+/* Whether the word of every node that the command uses counts. */
+bool bridge_trusts_nodes(const struct l1_session *s);
+/* Puts `status`, or unless it is sure "unconfirmed", with `status` as `nodeSays`. */
+void bridge_put_outcome(json_t *report, bool is_sure, const char *status);
+__attribute__((format(printf, 3, 4))) void bridge_say_outcome(struct l1_session *s, bool is_sure,
+                                                              const char *format, ...);
 /* Ends a command whose last step has run on L2, and puts that step into s->result. */
 void bridge_executed(struct l1_session *s, const struct session_step *step);
+
+/* ---- withdraw.c */
+
 /* The sender's; it fails for a token that is not on L2. */
 bool bridge_balance_on_l2(struct l1_session *s, const struct bridge_asset *asset,
                           struct td_wei *out);
@@ -185,9 +198,8 @@ bool bridge_find_chain(struct l1_session *s, uint64_t id, const char *option, st
 /* ---- sent.c: a transfer between chains, whose source's node is not trusted */
 
 struct bridge_sent {
-    struct abi_l2_bridge_transfer_sent_event terms;
+    struct node_transfer terms;  /* its message, a view of the proof, once it is confirmed */
     struct bridge_message proof; /* batch and index at first; all else once it is confirmed */
-    struct td_bytes message;     /* for the recipient, a view of the proof; also from then on */
     bool confirmed;
 };
 

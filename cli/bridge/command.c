@@ -11,6 +11,7 @@
     "  --contract ADDR  the chain on L1; else that of the home, or of an L2 node on loopback\n"    \
     "  --gas-limit N    of a request's call on L2; else it is estimated\n"                         \
     "  --max-fee AMOUNT the most that a request may cost (0.05ether)\n"                            \
+    "  --trust-nodes    take remote nodes' word for an outcome; else it is unconfirmed\n"          \
     "  --no-wait        wait only for this command's own transaction\n"                            \
     "  --again HASH     pay once more, after an earlier run has sent HASH and not reported it\n\n" \
     "An interrupted command continues when it is run again.\n"                                     \
@@ -26,6 +27,8 @@
     "  --trust-recipient  pay a contract that is missing where the money arrives, or that must\n"  \
     "                   redirect its withdrawal\n"
 
+#define TRUST_TOKEN "  --trust-token    take in a token that seems to rebase\n"
+
 static const char USAGE[] =
     "usage: tandem bridge deposit AMOUNT | withdraw AMOUNT | claim [HASH] | refund INDEX|HASH | "
     "transfer | deliver | export | wrap | unwrap\n\n"
@@ -40,14 +43,15 @@ static const char USAGE[] =
     "  unwrap    give the mirror back, and unlock the token\n\n"
     "  --token ADDR     an ERC-20 token, by its address on L1; else ether.  One that was born on\n"
     "                   this chain also by its own address, or its mirror's on L2\n"
-    "  --to ADDR        the recipient; else the sender, or whom the message names\n" TRUST COMMON;
+    "  --to ADDR        the recipient; else the sender, or whom the message names\n" TRUST
+        TRUST_TOKEN COMMON;
 
 static const char WITHDRAW_USAGE[] =
     "usage: tandem bridge withdraw AMOUNT [--token ADDR] [--to ADDR] [--fast | --force]\n\n"
     "Starts moving ether or tokens to L1, where `tandem bridge claim` collects them.\n\n" FAST
     "  --force          send it as a request on L1; --max-fee then bounds that request's fee\n"
     "  --gas-limit N    with --force, of that request's call; else it is estimated\n" TRUST
-    "  --token, --to, --sender, --l1, --rpc, --contract, --no-wait, --again  as for "
+    "  --token, --to, --sender, --l1, --rpc, --contract, --trust-nodes, --no-wait, --again  as for "
     "`tandem bridge`";
 
 static const char TRANSFER_USAGE[] =
@@ -59,7 +63,7 @@ static const char TRANSFER_USAGE[] =
     "  --valid-for TIME  after that, it comes back if it is not delivered; bare: seconds (30d)\n"
     "  --destination-rpc URL  a node of that chain: wait until it is delivered; --fast needs "
     "it\n" FAST TRUST
-    "  --token, --to, --sender, --l1, --rpc, --contract, --no-wait, --again  as for "
+    "  --token, --to, --sender, --l1, --rpc, --contract, --trust-nodes, --no-wait, --again  as for "
     "`tandem bridge`";
 
 static const char DELIVER_USAGE[] =
@@ -70,7 +74,7 @@ static const char DELIVER_USAGE[] =
     "  --destination-rpc URL  a node of the transfer's destination; --rpc is one of its source\n"
     "  --to ADDR        redirect the return; only the account to which it returns may\n"
     "  --no-wait        do what is possible now; run it again to continue\n"
-    "  --sender, --l1, --rpc, --contract, --max-fee  as for `tandem bridge`";
+    "  --sender, --l1, --rpc, --contract, --trust-nodes, --max-fee  as for `tandem bridge`";
 
 static const char LOCKBOX_USAGE[] =
     "usage: tandem bridge export --token ADDR | wrap AMOUNT --token ADDR | unwrap AMOUNT --token "
@@ -79,8 +83,10 @@ static const char LOCKBOX_USAGE[] =
     "  export  create the mirror, once for each token; it takes as long as a deposit\n"
     "  wrap    lock the token, and get as much of the mirror on this chain\n"
     "  unwrap  give the mirror back, and unlock the token\n\n"
-    "  --token ADDR     the token's address on this chain, or its mirror's on L1 or L2\n"
-    "  --sender, --l1, --rpc, --contract, --max-fee, --no-wait, --again  as for `tandem bridge`";
+    "  --token ADDR     the token's address on this chain, or its mirror's on L1 or "
+    "L2\n" TRUST_TOKEN
+    "  --sender, --l1, --rpc, --contract, --trust-nodes, --max-fee, --no-wait, --again  as for "
+    "`tandem bridge`";
 
 static const char FORCE_USAGE[] =
     "usage: tandem force SIGNED_TRANSACTION | --to ADDR [--value AMOUNT] [--data HEX]\n\n"
@@ -92,17 +98,18 @@ static const char VOLITION_USAGE[] =
     "Off-chain money is cheaper to spend, but has no forced exit.\n\n"
     "  in   move ether (1.5ether) or tokens (12.5) on L2 into their off-chain twin\n"
     "  out  move them back to the ordinary balance\n\n"
-    "  --token ADDR     an ERC-20 token, by its address on L1 or L2; else ether\n"
-    "  --sender, --l1, --rpc, --contract, --again  as for `tandem bridge`";
+    "  --token ADDR     an ERC-20 token, by its address on L1 or L2; else ether\n" TRUST_TOKEN
+    "  --sender, --l1, --rpc, --contract, --trust-nodes, --again  as for `tandem bridge`";
 
 /* Flags beyond the first COMMON_FLAGS are named in `flags`. */
-#define COMMON_FLAGS 6u
+#define COMMON_FLAGS 7u
 static const struct {
     const char *name, *usage, *flags;
     size_t words_min;
 } COMMANDS[] = {
-    [NODE_BRIDGE_DEPOSIT] = {"bridge deposit", USAGE,
-                             "--token --gas-limit --max-fee --again --trust-recipient", 1},
+    [NODE_BRIDGE_DEPOSIT] =
+        {"bridge deposit", USAGE,
+         "--token --gas-limit --max-fee --again --trust-recipient --trust-token", 1},
     [NODE_BRIDGE_WITHDRAW] = {"bridge withdraw", WITHDRAW_USAGE,
                               "--token --gas-limit --max-fee --force --fast --filler --fee --again "
                               "--trust-recipient",
@@ -115,10 +122,10 @@ static const struct {
                               1},
     [NODE_BRIDGE_DELIVER] = {"bridge deliver", DELIVER_USAGE, "--max-fee --destination-rpc", 1},
     [NODE_BRIDGE_EXPORT] = {"bridge export", LOCKBOX_USAGE, "--token --max-fee", 0},
-    [NODE_BRIDGE_WRAP] = {"bridge wrap", LOCKBOX_USAGE, "--token --again", 1},
+    [NODE_BRIDGE_WRAP] = {"bridge wrap", LOCKBOX_USAGE, "--token --again --trust-token", 1},
     [NODE_BRIDGE_UNWRAP] = {"bridge unwrap", LOCKBOX_USAGE, "--token --again", 1},
     [NODE_BRIDGE_FORCE] = {"force", FORCE_USAGE, "--value --data --gas-limit --max-fee --again", 0},
-    [NODE_VOLITION_IN] = {"volition in", VOLITION_USAGE, "--token --again", 1},
+    [NODE_VOLITION_IN] = {"volition in", VOLITION_USAGE, "--token --again --trust-token", 1},
     [NODE_VOLITION_OUT] = {"volition out", VOLITION_USAGE, "--token --again", 1},
 };
 
@@ -132,6 +139,7 @@ static int dispatch(enum node_bridge_command command, FILE *out, FILE *err, int 
                                     {"--contract", NULL, &o.session.contract},
                                     {"--to", NULL, &o.to},
                                     {"--no-wait", &o.session.no_wait, NULL},
+                                    {"--trust-nodes", &o.session.trust_nodes, NULL},
                                     {"--token", NULL, &o.token},
                                     {"--force", &o.force, NULL},
                                     {"--value", NULL, &o.value},
@@ -146,6 +154,7 @@ static int dispatch(enum node_bridge_command command, FILE *out, FILE *err, int 
                                     {"--filler", NULL, &o.filler},
                                     {"--fee", NULL, &o.fee},
                                     {"--trust-recipient", &o.trust_recipient, NULL},
+                                    {"--trust-token", &o.trust_token, NULL},
                                     {"--again", NULL, &o.session.again}};
     struct node_cli_spec spec = {.command = COMMANDS[command].name,
                                  .usage = COMMANDS[command].usage,

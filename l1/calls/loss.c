@@ -13,12 +13,6 @@
 
 #define WORD 32u
 #define PADDING (WORD - TD_ADDR_BYTES)
-/* In the payload of a transfer between chains (Transfer.sol). */
-#define TRANSFER_TAG 0x04u
-#define TRANSFER_TOKEN_AT 9u
-#define TRANSFER_AMOUNT_AT 29u
-#define TRANSFER_RECIPIENT_AT 113u
-#define TRANSFER_MESSAGE_AT 141u
 /* How far behind a transfer its reason is sought, which keeps the work linear.  The contracts need
  * four logs, and the rest is for what a wrapped token logs by itself. */
 #define LOOKAHEAD_LOGS 256u
@@ -129,14 +123,30 @@ static bool is_twin(const struct td_addr *addr, const struct td_addr *l2_token)
     return td_addr_eq(addr, &twin);
 }
 
+/* Of any token.  Before a twin is created, nothing tells its address from an account's. */
+static bool is_created_twin(struct node_loss *out, const struct node_loss_chain *chain,
+                            const struct td_addr *addr)
+{
+    const struct exec_reader *state = chain->state;
+    struct td_bytes code;
+    if (state == NULL || state->code == NULL)
+        return false;
+    const struct exec_account account = account_of(chain, addr);
+    return account.code_bytes == NODE_TWIN_TOKEN_CODE_BYTES &&
+           state->code(state->self, &account.code_hash, &code) == TD_OK &&
+           node_twin_is_of_token(addr, code) &&
+           lost(out, addr, "a token's off-chain twin", OFF_CHAIN);
+}
+
 /* For a plain transfer of `token`, an address on L2.  Only a twin knows what to do with itself. */
-static bool is_kept_by_twin(struct node_loss *out, const struct td_addr *token,
-                            const struct td_addr *to)
+static bool is_kept_by_twin(struct node_loss *out, const struct node_loss_chain *chain,
+                            const struct td_addr *token, const struct td_addr *to)
 {
     return !td_addr_eq(token, to) &&
            ((is_twin(to, &(struct td_addr){{0}}) &&
              lost(out, to, "ether's off-chain twin", INTO_TWIN)) ||
-            (is_twin(to, token) && lost(out, to, "the token's off-chain twin", INTO_TWIN)));
+            (is_twin(to, token) && lost(out, to, "the token's off-chain twin", INTO_TWIN)) ||
+            is_created_twin(out, chain, to));
 }
 
 bool node_loss_at_twin(struct node_loss *out, const struct td_addr *l2_bridge,
@@ -152,22 +162,9 @@ bool node_loss_at_twin(struct node_loss *out, const struct td_addr *l2_bridge,
 
 /* ---- transfers between chains */
 
-/* Sets token, recipient, amount and message, which borrows the payload. */
-static bool read_transfer(struct abi_l2_bridge_send_args *out, struct td_bytes payload)
-{
-    if (payload.len < TRANSFER_MESSAGE_AT || payload.ptr[0] != TRANSFER_TAG)
-        return false;
-    memcpy(out->token.b, payload.ptr + TRANSFER_TOKEN_AT, TD_ADDR_BYTES);
-    td_wei_decode(&out->amount, payload.ptr + TRANSFER_AMOUNT_AT);
-    memcpy(out->recipient.b, payload.ptr + TRANSFER_RECIPIENT_AT, TD_ADDR_BYTES);
-    out->message =
-        td_bytes_of(payload.ptr + TRANSFER_MESSAGE_AT, payload.len - TRANSFER_MESSAGE_AT);
-    return true;
-}
-
 /* Whether the transfer is an order; *out then has all but its chains and its sender. */
 static bool order_of(struct abi_order *out, const struct node_l1_contracts *c,
-                     const struct abi_l2_bridge_send_args *transfer)
+                     const struct node_transfer *transfer)
 {
     *out = (struct abi_order){.token = transfer->token, .amount = transfer->amount};
     return is(&transfer->recipient, &c->advance) && node_order_read_message(out, transfer->message);
@@ -177,9 +174,9 @@ static bool order_of(struct abi_order *out, const struct node_l1_contracts *c,
 bool node_loss_of_delivery(struct node_loss *out, const struct node_l1_contracts *contracts,
                            struct td_bytes payload, const struct td_addr *redirect)
 {
-    struct abi_l2_bridge_send_args t;
+    struct node_transfer t;
     struct abi_order order;
-    if (!read_transfer(&t, payload))
+    if (!node_transfer_read(&t, payload))
         return false;
     const struct td_addr *to = redirect != NULL                  ? redirect
                                : order_of(&order, contracts, &t) ? &order.recipient
@@ -222,8 +219,9 @@ static bool is_on_wrong_layer(struct node_loss *out, const struct node_loss_chai
     return lost(out, addr, l1_contract(chain, addr), DEPOSIT) && !has_contract(chain, addr);
 }
 
-bool node_loss_on_l2(struct node_loss *out, const struct node_loss_chain *chain,
-                     const struct td_addr *to)
+/* Twins aside, which take their own token by a call. */
+static bool is_dead_end(struct node_loss *out, const struct node_loss_chain *chain,
+                        const struct td_addr *to)
 {
     /* Founders may have put a contract of their own at another rollup's address. */
     const struct node_reserved *r = reserved_of(chain, to);
@@ -231,6 +229,12 @@ bool node_loss_on_l2(struct node_loss *out, const struct node_loss_chain *chain,
         return false;
     return is_ownerless(out, chain, r, to) || is_on_wrong_layer(out, chain, to) ||
            (is_bridged_token(chain, to) && lost(out, to, "a bridged token's contract", OWNED));
+}
+
+bool node_loss_on_l2(struct node_loss *out, const struct node_loss_chain *chain,
+                     const struct td_addr *to)
+{
+    return is_dead_end(out, chain, to) || is_created_twin(out, chain, to);
 }
 
 /* The timelock can pay out what it holds.  The other contracts refuse ether, so that its claim
@@ -244,6 +248,7 @@ bool node_loss_on_l1(struct node_loss *out, const struct node_loss_chain *chain,
     const bool found =
         is_ownerless(out, chain, node_reserved_of(to), to) ||
         node_loss_at_twin(out, &chain->l1.l2_bridge, &(struct td_addr){{0}}, to) ||
+        is_created_twin(out, chain, to) ||
         (!is(to, &chain->l1.timelock) && lost(out, to, l1_contract(chain, to), NULL));
     out->advice = OWNED;
     return found;
@@ -303,9 +308,11 @@ static bool loses_to_recipient(struct node_loss *out, const struct node_loss_cha
             continue;
         (void)td_get_view(&r, f->recipient * WORD + PADDING);
         td_get_addr(&r, &to);
-        return r.err == TD_OK &&
-               ((f->on_l1 ? node_loss_on_l1(out, chain, &to) : node_loss_on_l2(out, chain, &to)) ||
-                (callee == ANY_TOKEN && is_kept_by_twin(out, contract, &to)));
+        if (r.err != TD_OK)
+            return false;
+        if (callee == ANY_TOKEN)
+            return is_dead_end(out, chain, &to) || is_kept_by_twin(out, chain, contract, &to);
+        return (f->on_l1 ? node_loss_on_l1 : node_loss_on_l2)(out, chain, &to);
     }
     return false;
 }
@@ -321,7 +328,11 @@ static bool loses_at_l2_bridge(struct node_loss *out, const struct node_loss_cha
     struct abi_l2_bridge_deliver_args deliver;
     struct abi_l2_bridge_deliver_to_args redirect;
     const bool sends = abi_l2_bridge_send_decode(&send, data);
-    if (sends && order_of(&order, &chain->l1, &send))
+    if (sends && order_of(&order, &chain->l1,
+                          &(struct node_transfer){.token = send.token,
+                                                  .amount = send.amount,
+                                                  .recipient = send.recipient,
+                                                  .message = send.message}))
         return node_loss_of_order(out, chain, &order, false);
     if (loses_to_recipient(out, chain, L2_BRIDGE, l2_bridge, data))
         return true;
@@ -517,8 +528,8 @@ static bool loses_token(struct node_loss *out, const struct node_loss_chain *cha
     if ((is(&to, &c->advance) && passes_advance(&to, log, end)) ||
         (is(&to, &c->lockbox) && enters_lockbox(c, log, end)))
         return false;
-    return (!is_precompile(&to) && node_loss_on_l2(out, chain, &to)) ||
-           (is_kept_by_twin(out, &log->addr, &to) && !is_credited(&to, log, end));
+    return (!is_precompile(&to) && is_dead_end(out, chain, &to)) ||
+           (is_kept_by_twin(out, chain, &log->addr, &to) && !is_credited(&to, log, end));
 }
 
 /* Filled and Settled name whom Advance pays, and a token's next log says in what. */
@@ -541,13 +552,13 @@ static bool loses_by_message(struct node_loss *out, const struct node_loss_chain
 {
     const struct node_l1_contracts *c = &chain->l1;
     const struct td_addr sender = l1_abi_addr_of_word(&log->topic[1]);
-    struct abi_l2_bridge_send_args transfer;
+    struct node_transfer transfer;
     struct abi_order order;
     const struct td_bytes payload = node_order_logged_payload(log->data);
     if (is(&sender, &c->advance))
         return node_order_of_publication(&order, payload) &&
                node_loss_of_order(out, chain, &order, true);
-    if (!is(&sender, &c->l2_bridge) || !read_transfer(&transfer, payload))
+    if (!is(&sender, &c->l2_bridge) || !node_transfer_read(&transfer, payload))
         return false;
     return order_of(&order, c, &transfer) ? node_loss_of_order(out, chain, &order, false)
                                           : is_pinned(out, c, &transfer.recipient);

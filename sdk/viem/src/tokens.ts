@@ -6,13 +6,15 @@ import {
   erc20Abi,
   erc20Abi_bytes32,
   hexToString,
+  parseAbiItem,
   zeroAddress,
 } from "viem";
 import { getBalance, getCode, readContract } from "viem/actions";
 import { type BridgeClient, type ChainClient, getContracts } from "./contracts.js";
-import { TandemError, ifUnanswered } from "./errors.js";
+import { RiskError, TandemError, ifUnanswered } from "./errors.js";
 import { type Call, OSAKA_SLOT_GAS, type SendOptions, type StepName, accountOf, sendNow } from "./send.js";
 import { twinOf } from "./twins.js";
+import { once } from "./unreported.js";
 import { afterOwnWrites, inTurn, recall, remember } from "./writes.js";
 
 /** Anybody can give a token any name: show its address too. */
@@ -20,6 +22,9 @@ export type TokenMetadata = { name: string; symbol: string; decimals: number };
 export type BridgedToken = TokenMetadata & { l1: Address; l2: Address };
 /** `amount` is in the smallest unit. Without `token`, or with the zero address, it is ether. */
 export type Asset = { token?: Address; amount: bigint };
+
+/** `trustToken` takes in a token that seems to rebase. */
+export type TokenOptions = { trustToken?: boolean };
 
 export const isToken = (token?: Address): token is Address => token !== undefined && token !== zeroAddress;
 
@@ -99,6 +104,30 @@ export async function checkAmount(client: ChainClient, { token, amount }: Asset)
   });
 }
 
+/** Rebasing tokens keep shares, and show them: Lido's stETH, Aave's and Ampleforth's tokens, and Origin's. */
+const SHARES = ["sharesOf", "scaledBalanceOf", "creditsBalanceOf"] as const;
+
+/** The contract that takes such a token would hold more or less than it owes. */
+export async function checkNotRebasing(client: ChainClient, asset: Asset & TokenOptions): Promise<void> {
+  const { token, trustToken } = asset;
+  if (!isToken(token) || trustToken) return;
+  const read = (name: (typeof SHARES)[number] | "balanceOf") =>
+    readContract(client, {
+      address: token,
+      abi: [parseAbiItem(`function ${name}(address) view returns (uint256)` as string)],
+      functionName: name,
+      args: [accountOf(client).address],
+    }).catch(ifUnanswered(null));
+  const shares = (await Promise.all(SHARES.map(read))).find((one) => one !== null);
+  if (shares !== undefined && shares !== (await read("balanceOf"))) {
+    throw new RiskError(
+      "The token rebases, so its yield would be lost, or the last holders' money. Use its wrapped form.",
+      "its balances change only by transfers",
+      "trustToken",
+    );
+  }
+}
+
 /**
  * Sends a call that takes `amount` of the token, after approving its recipient for no more than that. An approval can
  * take any time, so data that age are given as a function.
@@ -116,7 +145,7 @@ export function sendWithAllowance(
     to: token,
     data: encodeFunctionData({ abi: erc20Abi, functionName: "approve", args: [call.to, value] }),
   });
-  return inTurn(client, "sender", owner, async () => {
+  async function approveAndSend(options: SendOptions): Promise<Hash> {
     const shown = await readContract(client, {
         address: token,
         abi: erc20Abi,
@@ -126,12 +155,13 @@ export function sendWithAllowance(
       left = recall(client, fact) ?? shown,
       allowed = left < shown ? left : shown;
     // Some tokens change an allowance only from or to zero.
-    if (allowed > 0n && allowed < amount) await sendNow(client, "approval reset", approval(0n), parameters);
+    if (allowed > 0n && allowed < amount) await sendNow(client, "approval reset", approval(0n), options);
     // A provider that lags may estimate an approval with the allowance that has since been used up.
-    if (allowed < amount) await sendNow(client, "approval", approval(amount), parameters, OSAKA_SLOT_GAS);
+    if (allowed < amount) await sendNow(client, "approval", approval(amount), options, OSAKA_SLOT_GAS);
     const data = typeof call.data === "function" ? await call.data() : call.data,
-      hash = await sendNow(client, name, { ...call, data }, parameters);
+      hash = await sendNow(client, name, { ...call, data }, options);
     remember(client, fact, allowed > amount ? allowed - amount : 0n);
     return hash;
-  });
+  }
+  return inTurn(client, "sender", owner, () => once(client, owner, name, parameters, approveAndSend));
 }
