@@ -17,7 +17,6 @@
 #include "home/l1_client.h"
 #include "home/npm.h"
 #include "l1/deploy/plan.h"
-#include "sim/kernel/control.h"
 #include "testnet/l1/backing.h"
 #include "testnet/l1/l1_node.h"
 #include "testnet/network/accounts.h"
@@ -25,6 +24,7 @@
 #include "testnet/services/chains.h"
 #include "testnet/services/committee.h"
 #include "testnet/services/signers.h"
+#include "testnet/virtual/kernel/control.h"
 
 #define ANVIL_CHAIN_ID 31337u
 /* The last one: people play with the first ones, and contracts' addresses hang on its nonces. */
