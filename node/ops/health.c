@@ -251,6 +251,10 @@ bool node_ops_cause(const struct node_ops_view *v, char out[NODE_REASON_BYTES])
     else if (v->core.mode == BFT_MODE_PASSIVE && votes_needed(v))
         (void)snprintf(out, NODE_REASON_BYTES,
                        "this node signs nothing until the next epoch, and the others are too few");
+    else if (v->lacks_next_set)
+        (void)snprintf(out, NODE_REASON_BYTES,
+                       "the validators change with this epoch's end, and neither L1 nor a peer has "
+                       "told their list");
     else if (v->envelopes.due > 0)
         (void)snprintf(out, NODE_REASON_BYTES,
                        "the next block must open %" PRIu32 " envelopes; after 64 rounds they lapse",

@@ -261,8 +261,9 @@ struct node_ops_view {
     bool off_chain_open, off_chain_missing; /* the storage; this node lacks its tree */
     uint64_t oldest;                        /* block kept in full; 0: all since genesis */
     const char *prune_held;                 /* why it is not pruned; plain ASCII, or NULL */
-    bool read_only;    /* no validators continue its blocks (chain/genesis/era.h) */
-    bool history_gone; /* no peer has this node's next block any more */
+    bool read_only;      /* no validators continue its blocks (chain/genesis/era.h) */
+    bool history_gone;   /* no peer has this node's next block any more */
+    bool lacks_next_set; /* the members that L1 has named for the next epoch */
     struct node_ops_index index;
     struct node_ops_index lookup; /* node/index/lookup.h, without a range */
     uint64_t missed_leader_slots, equivocations_seen, gas_used, p2p_bytes_in, p2p_bytes_out;

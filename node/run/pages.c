@@ -285,6 +285,7 @@ static void fill(const struct run *r, struct node_ops_view *v)
         .prune_held = s->prune_held,
         .read_only = r->o.genesis->era.read_only,
         .history_gone = s->history_gone,
+        .lacks_next_set = s->lacks_next_set,
         .safe = atomic_load(&r->safe),
         .finalized = atomic_load(&r->finalized),
         .settling = r->settles ? &r->settling : NULL,

@@ -805,6 +805,7 @@ void node_shell_status(const struct node_shell *s, struct node_shell_status *out
     out->head = node_shell_head(s);
     out->oldest = node_shell_oldest(s);
     out->history_gone = shell_history_gone(s);
+    out->lacks_next_set = !td_hash_is_zero(&s->l1_set);
     out->head_ts_ms = s->head_ts_ms;
     if (shell_disk_full(s))
         out->storage_error = "the disk is full; it signs again once there is space";

@@ -230,6 +230,7 @@ struct node_shell_status {
     const char *storage_error;
     const char *prune_held; /* why blocks beyond options.prune are kept; static, or NULL */
     bool history_gone;      /* no peer has the next block any more */
+    bool lacks_next_set;    /* the members that L1 has named for the next epoch [P-8.1] */
     bool remote_signer;
     const char *signer_error;   /* why the remote signer does not serve this node; NULL: it does */
     const char *start_error;    /* why a sole sequencer does not sign yet (sole.h); NULL: none */

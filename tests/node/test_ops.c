@@ -214,6 +214,7 @@ enum spoil {
     LIED_TO,
     STRANDED,
     OLD,
+    NO_SET,
     LATE,
     PASSIVE,
     TWO_GONE,
@@ -255,7 +256,8 @@ static void spoil_chain(enum spoil what)
     if (what == UNCONFIRMED)
         v->sync = NODE_SYNC_UNCONFIRMED;
     v->core.syncing = what == LIED_TO;
-    if (what == OLD || what == TWO_GONE_OLD || what == CUT_OFF)
+    v->lacks_next_set = what == NO_SET;
+    if (what == OLD || what == NO_SET || what == TWO_GONE_OLD || what == CUT_OFF)
         v->head_age_ns = 12000 * MS;
     if (what == LATE)
         v->head_age_ns = 4000 * MS;
@@ -331,6 +333,10 @@ static const struct {
      "no block for 12 s: enough validators are online, but round 131 brings no block; its leader "
      "is n2",
      "enough validators are online, but round 131 brings no block; its leader is n2"},
+    {NO_SET, 503, NODE_COMPONENT_CONSENSUS, NODE_NOT_READY,
+     "no block for 12 s: the validators change with this epoch's end, and neither L1 nor a peer "
+     "has told their list",
+     "the validators change with this epoch's end, and neither L1 nor a peer has told their list"},
     {LATE, 200, NODE_COMPONENT_CONSENSUS, NODE_AFFECTED, "no block for 4 s", NULL},
     {PASSIVE, 200, NODE_COMPONENT_CONSENSUS, NODE_AFFECTED, "signs nothing until the next epoch",
      NULL},

@@ -59,7 +59,10 @@ class Summary(Swarm):
 
 class Guide(Swarm):
     def type(self, heading, index=0, code=0):
-        return run("bash", "-ec", "\n".join(blocks(heading, GUIDE)[index]), cwd=self.dir, code=code, timeout=HOUR,
+        return self.shell("\n".join(blocks(heading, GUIDE)[index]), code)
+
+    def shell(self, script, code):
+        return run("bash", "-ec", script, cwd=self.dir, code=code, timeout=HOUR,
                    env={"PATH": f"{TANDEM.parent}:{os.environ['PATH']}"})
 
     def test_the_payroll_from_the_bug_to_a_green_run(self):
@@ -67,12 +70,15 @@ class Guide(Swarm):
         (self.dir / "node_modules").symlink_to(ROOT / "tests/e2e/node_modules")
         run("npm", "run", "prepare", cwd=self.dir)
         self.assertEqual(blocks("Find a double payment", GUIDE)[1], (PAYROLL / "payroll.toml").read_text().splitlines())
-        self.assertRegex(self.type("Find a double payment", 2, code=1).stdout, r"employee \d+ has 2 ether: too much")
+        said = self.type("Find a double payment", 2, code=1).stdout
+        again = re.search("^to run it again: (.*)", said, re.M)[1]
+        self.assertRegex(self.shell(again, 1).stdout, r"employee \d+ has \d ether: too much")
         shrunk, = self.dir.glob("tandem-rollup/seed-*/shrunk.toml")
         left = tomllib.loads(shrunk.read_text())
         self.assertEqual([one["name"] for one in left["command"]][:3], ["deploy", "pay", "audit"])
         self.assertIn(len(left["fault"]), (1, 2, 3))
         self.type("Mend it")
+        self.shell(again, 0)
         self.assertTrue(re.search(r"^1\d passed, 0 failed", self.type("Put it into CI").stdout, re.M))
 
 
