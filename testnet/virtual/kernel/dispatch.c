@@ -84,7 +84,7 @@ long simk_answer(struct simk_call *c)
     simk->now_ns += CALL_NS;
     const long result = ANSWERS[c->number](c);
     simk_record(c, result);
-    if (simk_thread()->signalled || simk_thread()->is_doomed)
+    if (simk_thread()->signalled || simk_thread()->kill_pending)
         simk_take_fatal_signal(c);
     return result;
 }

@@ -71,14 +71,14 @@ void __restore_rt(void); /* NOLINT */
 void simk_park(void);
 /* Blocks every signal until the call ends, and fills c->mask. */
 void simk_block_signals(struct simk_call *c);
-/* Lets others run until this thread is woken or nudged, or until that virtual time. */
+/* Lets others run until this thread is woken or interrupted, or until that virtual time. */
 void simk_wait(struct simk_call *c, enum simk_wait what, uint64_t until_ns);
 /* Gives the turn away with these odds, and stalls if the machine is busy. */
 void simk_maybe_yield(struct simk_call *c, uint32_t one_in);
 /* Gives the supervisor the turn, and returns when this thread has it again. */
-void simk_ask(struct simk_call *c, enum simk_news news);
+void simk_ask(struct simk_call *c, enum simk_upcall upcall);
 /* Ends the run, with a reason and this thread's backtrace. */
-__attribute__((format(printf, 2, 3))) noreturn void simk_stop(enum simk_news news,
+__attribute__((format(printf, 2, 3))) noreturn void simk_stop(enum simk_upcall upcall,
                                                               const char *format, ...);
 /* Writes this thread's backtrace to the shared state, and sleeps.  The run must be over. */
 noreturn void simk_backtrace(void);

@@ -22,10 +22,10 @@ uint64_t simk_mix(uint64_t a, uint64_t b)
     return td_splitmix64(&state);
 }
 
-void simk_report(enum simk_news news)
+void simk_report(enum simk_upcall upcall)
 {
-    __atomic_store_n(&simk->news, news, __ATOMIC_RELEASE);
-    SYS(futex, &simk->news, FUTEX_WAKE, 1);
+    __atomic_store_n(&simk->upcall, upcall, __ATOMIC_RELEASE);
+    SYS(futex, &simk->upcall, FUTEX_WAKE, 1);
 }
 
 /* ---- turns */
@@ -73,10 +73,10 @@ static void fire_alarms(void)
     }
 }
 
-static uint32_t stop_simulation(enum simk_news news, const char *why)
+static uint32_t stop_simulation(enum simk_upcall upcall, const char *why)
 {
     (void)snprintf(simk->why, sizeof simk->why, "%s", why);
-    simk_report(news);
+    simk_report(upcall);
     return SIMK_NO_THREAD;
 }
 
@@ -185,7 +185,7 @@ uint32_t simk_process_find(int pid)
 
 /* ---- signals, and the end of a process */
 
-void simk_nudge(uint32_t process)
+void simk_interrupt(uint32_t process)
 {
     for (uint32_t i = 0; process != 0 && i < simk->thread_end; i++) {
         if (simk->threads[i].process != process)
@@ -211,7 +211,7 @@ static void deliver(uint32_t process, int number)
         SYS(tgkill, pid, pid, number);
     else
         SYS(kill, pid, number);
-    simk_nudge(process);
+    simk_interrupt(process);
 }
 
 static void kill_now(uint32_t process)
@@ -267,15 +267,15 @@ void simk_process_remove(uint32_t process)
     simk->processes[process] = (struct simk_process){0};
     simk->root_has_ended |= pid == simk->root_pid;
     simk->may_be_ready = true; /* the kernel has closed its descriptors */
-    simk_nudge(simk_process_find(parent));
-    simk_nudge(simk_process_find(new_parent));
+    simk_interrupt(simk_process_find(parent));
+    simk_interrupt(simk_process_find(new_parent));
     for (uint32_t i = 1; i < SIMK_PROCESSES_MAX; i++) {
         struct simk_process *child = &simk->processes[i];
         if (child->pid == 0 || child->parent != pid)
             continue;
         child->parent = new_parent;
         if (child->death_signal == SIGKILL && child->pid == SYS(getpid, 0))
-            simk->threads[simk->turn].is_doomed = true;
+            simk->threads[simk->turn].kill_pending = true;
         else if (child->death_signal != 0)
             simk_signal(i, child->death_signal);
     }

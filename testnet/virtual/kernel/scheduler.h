@@ -15,7 +15,7 @@ static inline uint64_t simk_signal_bit(int number)
 uint64_t simk_mix(uint64_t a, uint64_t b);
 
 /* Gives the turn to the supervisor.  The caller must not touch the state afterwards. */
-void simk_report(enum simk_news news);
+void simk_report(enum simk_upcall upcall);
 
 /* Picks the next thread by the seed.  If none can run, time jumps to the first deadline.  Returns
  * SIMK_NO_THREAD after reporting that the run cannot go on. */
@@ -35,7 +35,7 @@ void simk_thread_remove(uint32_t thread);
 uint32_t simk_process_find(int pid);
 
 /* Makes the threads of a process look for pending signals. */
-void simk_nudge(uint32_t process);
+void simk_interrupt(uint32_t process);
 /* Sends a signal to a process.  After SIGKILL, which must be for another process, that is gone. */
 void simk_signal(uint32_t process, int number);
 /* Returns whether the process has ended, waiting for that in real time if `waits`. */

@@ -52,7 +52,7 @@ long simk_interruption(struct simk_call *c, bool restarts)
 void simk_take_fatal_signal(struct simk_call *c)
 {
     struct action action = {.handler = SIG_DFL};
-    const int number = simk_thread()->is_doomed ? SIGKILL : next_signal(c, &action);
+    const int number = simk_thread()->kill_pending ? SIGKILL : next_signal(c, &action);
     simk_thread()->signalled = false;
     if (number == 0 || action.handler != SIG_DFL)
         return;
@@ -103,7 +103,7 @@ long simk_call_kill(struct simk_call *c)
         if (!is_target(&simk->processes[i], pid))
             continue;
         if (number == SIGKILL && i == simk_thread()->process)
-            simk_thread()->is_doomed = true;
+            simk_thread()->kill_pending = true;
         else
             simk_signal(i, number);
     }
@@ -119,7 +119,7 @@ long simk_call_tgkill(struct simk_call *c)
         c->a[1].n = number;
         return simk_call_kill(c);
     }
-    simk_nudge(simk_process_find((int)c->a[0].n));
+    simk_interrupt(simk_process_find((int)c->a[0].n));
     return simk_call_quiet(c);
 }
 

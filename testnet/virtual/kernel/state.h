@@ -68,10 +68,10 @@ struct simk_thread {
     uint32_t go;
     uint32_t process; /* 0: the slot is free */
     int tid;
-    bool woken;     /* by what it waited for */
-    bool signalled; /* a signal may be pending */
-    bool is_doomed; /* it kills its own process at the end of its call */
-    uint64_t mask;  /* of the signals that its program blocks */
+    bool woken;        /* by what it waited for */
+    bool signalled;    /* a signal may be pending */
+    bool kill_pending; /* it kills its own process at the end of its call */
+    uint64_t mask;     /* of the signals that its program blocks */
     uintptr_t futex, exit_futex;
     uint32_t futex_bits;
     bool futex_shared;
@@ -152,8 +152,8 @@ struct simk_record {
 };
 
 /* What the thread that has the turn asks of the supervisor, which thereby gets the turn. */
-enum simk_news {
-    SIMK_NO_NEWS,
+enum simk_upcall {
+    SIMK_NO_UPCALL,
     SIMK_THREAD_ENDS,
     SIMK_PROCESS_ENDS,
     SIMK_ROOT_KILLED,
@@ -181,7 +181,7 @@ struct simk_settings {
 
 struct simk_state {
     struct simk_settings settings;
-    uint32_t news; /* enum simk_news; the supervisor sleeps on this word */
+    uint32_t upcall; /* enum simk_upcall; the supervisor sleeps on this word */
     uint32_t cut_machine;
     char why[512];
     uint32_t backtrace_done;

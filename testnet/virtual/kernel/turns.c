@@ -63,10 +63,10 @@ void simk_maybe_yield(struct simk_call *c, uint32_t one_in)
         simk_wait(c, SIMK_STALLS, 0);
 }
 
-void simk_ask(struct simk_call *c, enum simk_news news)
+void simk_ask(struct simk_call *c, enum simk_upcall upcall)
 {
     simk_block_signals(c);
-    simk_report(news);
+    simk_report(upcall);
     simk_park();
 }
 
@@ -88,7 +88,7 @@ void simk_backtrace(void)
         SYS(pause, 0);
 }
 
-void simk_stop(enum simk_news news, const char *format, ...)
+void simk_stop(enum simk_upcall upcall, const char *format, ...)
 {
     const uint64_t all = UINT64_MAX;
     va_list args;
@@ -96,9 +96,9 @@ void simk_stop(enum simk_news news, const char *format, ...)
     va_start(args, format);
     (void)vsnprintf(simk->why, sizeof simk->why, format, args);
     va_end(args);
-    if (news == SIMK_UNSUPPORTED) /* so that --stop-at finds this thread */
+    if (upcall == SIMK_UNSUPPORTED) /* so that --stop-at finds this thread */
         simk_record(&(struct simk_call){.number = SYS_exit_group}, -ENOSYS);
-    simk_report(news);
+    simk_report(upcall);
     simk_backtrace();
 }
 

@@ -58,12 +58,12 @@ static void print_waits(uint32_t process)
     fputc('\n', stderr);
 }
 
-int simv_report_stop(enum simk_news news)
+int simv_report_stop(enum simk_upcall upcall)
 {
     (void)simv_fail(0, "%s", simk->why);
-    if (news == SIMK_UNAVAILABLE)
+    if (upcall == SIMK_UNAVAILABLE)
         return NODE_EXIT_UNAVAILABLE;
-    if (news == SIMK_UNSUPPORTED) {
+    if (upcall == SIMK_UNSUPPORTED) {
         print_place();
         print_backtrace();
         return NODE_EXIT_UNSIMULATED;

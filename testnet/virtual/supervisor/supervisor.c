@@ -121,11 +121,11 @@ static void end_process(void)
     simk_process_remove(process);
 }
 
-/* ---- news */
+/* ---- upcall */
 
-static int serve(struct supervisor *s, enum simk_news news)
+static int serve(struct supervisor *s, enum simk_upcall upcall)
 {
-    switch (news) {
+    switch (upcall) {
     case SIMK_THREAD_ENDS:
         end_thread();
         break;
@@ -147,8 +147,8 @@ static int serve(struct supervisor *s, enum simk_news news)
     case SIMK_UNAVAILABLE:
     case SIMK_UNSUPPORTED:
     case SIMK_HANGS:
-        return simv_report_stop(news);
-    case SIMK_NO_NEWS:
+        return simv_report_stop(upcall);
+    case SIMK_NO_UPCALL:
     case SIMK_ROOT_KILLED:
         break;
     }
@@ -176,7 +176,7 @@ static int watch(struct supervisor *s)
     const int pid = state->processes[process].pid, tid = state->threads[turn].tid;
     const uint64_t calls = state->calls, cpu_ns = cpu_ns_of(pid);
     /* A crash ends a process without a word. */
-    if (pid != 0 && simk_has_ended(pid, false) && state->news == SIMK_NO_NEWS &&
+    if (pid != 0 && simk_has_ended(pid, false) && state->upcall == SIMK_NO_UPCALL &&
         state->turn == turn && state->threads[turn].process == process &&
         state->processes[process].pid == pid)
         return serve(s, SIMK_PROCESS_ENDS);
@@ -236,11 +236,12 @@ int simv_supervise(const struct simv_options *options, struct simv_shared *share
     struct supervisor s = {.options = options, .shared = shared};
     int code = start(options);
     while (code == RUNNING) {
-        SYS(futex, &simk->news, FUTEX_WAIT, SIMK_NO_NEWS, &(struct timespec){.tv_nsec = POLL_NS});
-        const enum simk_news news =
-            __atomic_exchange_n(&simk->news, SIMK_NO_NEWS, __ATOMIC_ACQUIRE);
+        SYS(futex, &simk->upcall, FUTEX_WAIT, SIMK_NO_UPCALL,
+            &(struct timespec){.tv_nsec = POLL_NS});
+        const enum simk_upcall upcall =
+            __atomic_exchange_n(&simk->upcall, SIMK_NO_UPCALL, __ATOMIC_ACQUIRE);
         simv_output_copy();
-        code = news != SIMK_NO_NEWS ? serve(&s, news) : watch(&s);
+        code = upcall != SIMK_NO_UPCALL ? serve(&s, upcall) : watch(&s);
     }
     return finish(&s, code);
 }

@@ -53,7 +53,7 @@ void simv_cut_power(uint32_t machine);
 /* ---- stops.c */
 
 /* Says why the simulation cannot go on, and where. */
-int simv_report_stop(enum simk_news news);
+int simv_report_stop(enum simk_upcall upcall);
 /* Asks the thread that has the turn, which has used this much CPU time, where it spins. */
 int simv_report_spin(uint64_t cpu_ns);
 /* Says that the thread that has the turn sleeps in the kernel. */
