@@ -168,7 +168,7 @@ def files(build: pathlib.Path, prefix: str, manual: pathlib.Path) -> dict[str, F
         "lib/systemd/system": units(prefix),
         "lib/sysusers.d": {"tandem.conf": built(HERE / "systemd/sysusers.conf")},
         "lib/tmpfiles.d": {"tandem.conf": built(HERE / "systemd/tmpfiles.conf")},
-        "share/tandem": copies(build, "portal.html", "tandem-viem-*.tgz"),
+        "share/tandem": copies(build, "portal.html", "tandem-viem-*.tgz") | copies(HERE, "apparmor.in"),
         "share/tandem/anvil": anvil_pin(),
         "share/tandem/scenarios": scenarios,
         "share/tandem/sdk": kit(),

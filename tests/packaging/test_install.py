@@ -29,7 +29,7 @@ EXPECTED = ["bin/tandem", "bin/tandem-byz", "bin/tandem-js",
             "share/tandem/scenarios/kill_all.toml", "share/tandem/monitoring/alerts.yml",
             "share/bash-completion/completions/tandem", "share/fish/vendor_completions.d/tandem.fish",
             "share/doc/tandem/docs/operate/troubleshooting.md", "share/doc/tandem/docs/reference/commands.md",
-            "share/doc/tandem/copyright", "share/tandem/predeploys.py",
+            "share/doc/tandem/copyright", "share/tandem/predeploys.py", "share/tandem/apparmor.in",
             "share/doc/tandem/html/index.html", "share/doc/tandem/html/search/index.js"]
 # Leaves a note of its call, and an anvil that only says who ran.
 NPM = """#!/bin/sh

@@ -121,6 +121,17 @@ int main(void) {
             return 2;
 }
 """
+# It gives the turn to another thread behind the scheduler's back.
+OUT_OF_TURN = """
+#include <sys/mman.h>
+#include <unistd.h>
+#include "testnet/virtual/kernel/state.h"
+int main(void) {
+    struct simk_state *state = mmap(0, sizeof *state, PROT_READ | PROT_WRITE, MAP_SHARED, SIMK_STATE_FD, 0);
+    state->turn++;
+    return getppid();
+}
+"""
 # A test of a network begins so. It then says whether it is inside.
 ENTERS = """
 import os, sys
@@ -275,6 +286,11 @@ class Refusals(WithFolder):
         self.assertIn("namespaces" if done.returncode == UNAVAILABLE else "unshare failed", done.stderr)
 
 
+class Invariants(WithFolder):
+    def test_a_call_without_the_turn_ends_the_run(self):
+        self.assertIn("assertion failed: simk->turn ==", simulate(self.compiled(OUT_OF_TURN, "-I", ROOT), code=70).stderr)
+
+
 class Fallback(WithFolder):
     def setUp(self):
         super().setUp()
@@ -285,6 +301,13 @@ class Fallback(WithFolder):
         self.confined.write_text(f'#!/bin/sh\n[ "$1" = sim ] && exec unshare --user {TANDEM} "$@"\n'
                                  f'exec {TANDEM} "$@"\n')
         self.confined.chmod(0o755)
+
+    def test_apparmor_is_named_if_it_restricts_namespaces(self):
+        script = ("mount -t tmpfs none /proc/sys/kernel; "
+                  "echo $1 >/proc/sys/kernel/apparmor_restrict_unprivileged_userns; exec $0 sim run -- true")
+        for value in 0, 1:
+            done = run("unshare", "-rm", "sh", "-ec", script, self.confined, value, code=UNAVAILABLE)
+            self.assertEqual("AppArmor" in done.stderr, value == 1, done.stderr)
 
     def test_a_test_of_a_network_runs_in_real_time_and_says_so(self):
         inside, outside = (run(sys.executable, "-c", ENTERS, tandem, env={"PYTHONPATH": ROOT}).stdout

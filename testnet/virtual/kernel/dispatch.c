@@ -77,6 +77,7 @@ void simk_record(struct simk_call *c, long result)
 
 long simk_answer(struct simk_call *c)
 {
+    simk_assert_turn();
     if ((unsigned long)c->number >= sizeof ANSWERS / sizeof ANSWERS[0] ||
         ANSWERS[c->number] == NULL)
         simk_stop(SIMK_UNSUPPORTED, "system call %ld is not simulated", c->number);

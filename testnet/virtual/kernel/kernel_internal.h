@@ -6,7 +6,6 @@
 #pragma once
 
 #include <errno.h>
-#include <stdnoreturn.h>
 #include <sys/stat.h>
 #include <sys/time.h>
 #include <time.h>
@@ -48,6 +47,12 @@ static inline struct simk_process *simk_process(void)
     return &simk->processes[simk_thread()->process];
 }
 
+static inline void simk_assert_turn(void)
+{
+    TD_ASSERT(simk->turn == simk_self);
+    TD_ASSERT(simk->upcall == SIMK_NO_UPCALL);
+}
+
 /* ---- dispatch.c */
 
 /* Answers a call, and enters it into the digest. */
@@ -78,10 +83,10 @@ void simk_maybe_yield(struct simk_call *c, uint32_t one_in);
 /* Gives the supervisor the turn, and returns when this thread has it again. */
 void simk_ask(struct simk_call *c, enum simk_upcall upcall);
 /* Ends the run, with a reason and this thread's backtrace. */
-__attribute__((format(printf, 2, 3))) noreturn void simk_stop(enum simk_upcall upcall,
-                                                              const char *format, ...);
+__attribute__((format(printf, 2, 3), noreturn)) void simk_stop(enum simk_upcall upcall,
+                                                               const char *format, ...);
 /* Writes this thread's backtrace to the shared state, and sleeps.  The run must be over. */
-noreturn void simk_backtrace(void);
+__attribute__((noreturn)) void simk_backtrace(void);
 /* Waits for a debugger if this call is the one of --stop-at. */
 void simk_maybe_break(struct simk_call *c);
 

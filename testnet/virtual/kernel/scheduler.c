@@ -32,6 +32,7 @@ void simk_report(enum simk_upcall upcall)
 
 void simk_wake(uint32_t thread)
 {
+    TD_ASSERT(simk->threads[thread].process != 0);
     simk->threads[thread].woken = true;
     simk->waits[thread] = SIMK_RUNS;
     simk->due_ns[thread] = 0;
@@ -113,6 +114,7 @@ uint32_t simk_choose(void)
             return able[td_splitmix64(&simk->schedule) % count];
         if (next_ns == SIMK_NEVER)
             return stop_simulation(SIMK_HANGS, "every thread waits, and none has a timeout");
+        TD_ASSERT(next_ns > simk->now_ns);
         simk->now_ns = next_ns;
     }
     simk->now_ns = simk->settings.limit_ns;
@@ -124,6 +126,8 @@ void simk_hand_over(uint32_t thread)
     if (thread == SIMK_NO_THREAD)
         return;
     uint32_t *go = &simk->threads[thread].go;
+    TD_ASSERT(simk->threads[thread].process != 0);
+    TD_ASSERT(*go == 0);
     simk->turn = thread;
     __atomic_store_n(go, 1, __ATOMIC_RELEASE);
     SYS(futex, go, FUTEX_WAKE, 1);
@@ -258,6 +262,7 @@ static int reaper_of(int parent)
 void simk_process_remove(uint32_t process)
 {
     const int pid = simk->processes[process].pid, parent = simk->processes[process].parent;
+    TD_ASSERT(process != 0);
     const int new_parent = reaper_of(parent);
     for (uint32_t i = simk->thread_end; i-- > 0;)
         if (simk->threads[i].process == process)

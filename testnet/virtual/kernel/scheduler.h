@@ -2,6 +2,7 @@
  * preloaded library both have this code, and call it only while they have the turn. */
 #pragma once
 
+#include "base/core/assert.h"
 #include "testnet/virtual/kernel/state.h"
 
 #define SIMK_NO_THREAD UINT32_MAX

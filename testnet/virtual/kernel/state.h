@@ -160,9 +160,10 @@ enum simk_upcall {
     SIMK_FLUSH, /* the output and the trace; the turn then comes back */
     SIMK_CUT,   /* the power of `cut_machine` */
     SIMK_BREAKPOINT,
-    SIMK_UNAVAILABLE, /* these three with `why` */
+    SIMK_UNAVAILABLE, /* these four with `why` */
     SIMK_UNSUPPORTED,
     SIMK_HANGS,
+    SIMK_BUG,
 };
 
 struct simk_settings {

@@ -14,6 +14,7 @@
 #define STALL_ONE_IN 300u
 #define STALL_HALVINGS 10u
 #define FRAMES_MAX 48
+#define CHECK_MASK_ONE_IN 64u /* since it costs a call */
 
 _Thread_local uint32_t simk_self;
 
@@ -26,6 +27,14 @@ void simk_park(void)
     while (__atomic_load_n(go, __ATOMIC_ACQUIRE) == 0)
         SYS(futex, go, FUTEX_WAIT, 0);
     *go = 0;
+    simk_assert_turn();
+}
+
+static bool blocks_every_signal(void)
+{
+    uint64_t mask = 0;
+    SYS(rt_sigprocmask, SIG_BLOCK, 0, &mask, sizeof mask);
+    return (mask | simk_signal_bit(SIGKILL) | simk_signal_bit(SIGSTOP)) == UINT64_MAX;
 }
 
 void simk_block_signals(struct simk_call *c)
@@ -33,6 +42,8 @@ void simk_block_signals(struct simk_call *c)
     const uint64_t all = UINT64_MAX;
     if (!c->has_mask)
         SYS(rt_sigprocmask, SIG_SETMASK, &all, &c->mask, sizeof all);
+    else if (simk->calls % CHECK_MASK_ONE_IN == 0)
+        TD_ASSERT(blocks_every_signal());
     c->has_mask = true;
     simk_thread()->mask = c->mask;
 }
@@ -100,6 +111,12 @@ void simk_stop(enum simk_upcall upcall, const char *format, ...)
         simk_record(&(struct simk_call){.number = SYS_exit_group}, -ENOSYS);
     simk_report(upcall);
     simk_backtrace();
+}
+
+/* An abort would pass for a crash of the simulated program. */
+void td_assert_fail(const char *file, int line, const char *text)
+{
+    simk_stop(SIMK_BUG, "%s:%d: assertion failed: %s", file, line, text);
 }
 
 void simk_maybe_break(struct simk_call *c)

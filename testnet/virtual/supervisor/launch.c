@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/mman.h>
@@ -17,11 +18,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/host/file.h"
 #include "common/exit_codes.h"
 #include "testnet/virtual/kernel/executable.h"
 #include "testnet/virtual/supervisor/supervisor_internal.h"
 
 #define NAMESPACES (CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWUTS | CLONE_NEWIPC)
+#define APPARMOR_SWITCH "/proc/sys/kernel/apparmor_restrict_unprivileged_userns"
 #define HOST_NAME "simulated"
 #define STACK_BYTES (8u << 20)
 #define OPEN_FILES_MIN 1024u
@@ -151,15 +154,31 @@ static bool enter_user_namespace(void)
            simv_write_file("/proc/self/gid_map", group);
 }
 
+static bool is_restricted_by_apparmor(void)
+{
+    size_t len = 0;
+    uint8_t *value = td_file_read(APPARMOR_SWITCH, SIMK_PAGE_BYTES, &len);
+    const bool is_on = value != NULL && len > 0 && value[0] == '1';
+    free(value);
+    return is_on;
+}
+
 static int enter_namespaces(void)
 {
     if ((unshare(NAMESPACES) == 0 || (enter_user_namespace() && unshare(NAMESPACES) == 0)) &&
         sethostname(HOST_NAME, sizeof HOST_NAME - 1u) == 0)
         return NODE_EXIT_OK;
+    const int cause = errno;
+    if ((cause == EPERM || cause == EACCES) && is_restricted_by_apparmor())
+        return simv_fail(NODE_EXIT_UNAVAILABLE,
+                         "cannot make namespaces: %s\nAppArmor restricts them here.  Load Tandem's "
+                         "profile, as use/simulator.md in the manual shows.\nA container needs "
+                         "--privileged.",
+                         strerror(cause));
     return simv_fail(NODE_EXIT_UNAVAILABLE,
                      "cannot make namespaces: %s\nIt needs root or user namespaces, and in a "
                      "container --privileged.",
-                     strerror(errno));
+                     strerror(cause));
 }
 
 static int exit_code_of(pid_t child)

@@ -63,10 +63,10 @@ int simv_report_stop(enum simk_upcall upcall)
     (void)simv_fail(0, "%s", simk->why);
     if (upcall == SIMK_UNAVAILABLE)
         return NODE_EXIT_UNAVAILABLE;
-    if (upcall == SIMK_UNSUPPORTED) {
+    if (upcall == SIMK_UNSUPPORTED || upcall == SIMK_BUG) {
         print_place();
         print_backtrace();
-        return NODE_EXIT_UNSIMULATED;
+        return upcall == SIMK_BUG ? NODE_EXIT_INTERNAL : NODE_EXIT_UNSIMULATED;
     }
     for (uint32_t i = 1; i < SIMK_PROCESSES_MAX; i++)
         if (simk->processes[i].pid != 0)

@@ -125,6 +125,7 @@ static void end_process(void)
 
 static int serve(struct supervisor *s, enum simk_upcall upcall)
 {
+    const uint64_t calls = simk->calls, now_ns = simk->now_ns;
     switch (upcall) {
     case SIMK_THREAD_ENDS:
         end_thread();
@@ -147,12 +148,16 @@ static int serve(struct supervisor *s, enum simk_upcall upcall)
     case SIMK_UNAVAILABLE:
     case SIMK_UNSUPPORTED:
     case SIMK_HANGS:
+    case SIMK_BUG:
         return simv_report_stop(upcall);
     case SIMK_NO_UPCALL:
     case SIMK_ROOT_KILLED:
         break;
     }
     const int code = reap(s);
+    /* No thread has run meanwhile, and the real time that this took does not count. */
+    TD_ASSERT(simk->calls == calls);
+    TD_ASSERT(simk->now_ns == now_ns);
     if (code == RUNNING)
         simk_hand_over(simk_choose());
     return code;
@@ -211,6 +216,7 @@ static int finish(struct supervisor *s, int code)
     simv_output_copy();
     if (s->debugger > 0) /* the person at gdb decides when it is over */
         (void)waitpid(s->debugger, NULL, 0);
+    TD_ASSERT(getpid() == 1); /* anywhere else, this would kill all of the user's processes */
     (void)kill(-1, SIGKILL);
     while (wait(NULL) > 0)
         continue;

@@ -51,8 +51,8 @@ struct simv_result {
 
 /* Runs the program, whose output goes to descriptors 1 and 2, and returns its exit code, or 128
  * plus the signal that ended it.  Else it says why on descriptor 2, and returns
- * NODE_EXIT_UNAVAILABLE if this machine cannot simulate, NODE_EXIT_UNSIMULATED, NODE_EXIT_HUNG or
- * NODE_EXIT_IO.  After a stop for gdb it returns 0. */
+ * NODE_EXIT_UNAVAILABLE if this machine cannot simulate, NODE_EXIT_UNSIMULATED, NODE_EXIT_HUNG,
+ * NODE_EXIT_INTERNAL or NODE_EXIT_IO.  After a stop for gdb it returns 0. */
 int simv_run(const struct simv_options *options, struct simv_result *out);
 
 /* Sums up what must be equal for a seed to replay, in this order: the programs with their
