@@ -195,6 +195,11 @@ class Disk(WithFolder):
     def test_pages_of_a_failed_sync_are_written_only_if_they_change_again(self):
         self.assertEqual(simulate(*PYTHON, FAILED_SYNC).stdout.split(), ["b'nnn'", r"b'on\x00'"])
 
+    def test_a_power_cut_loses_what_sendfile_has_not_synced(self):
+        script = POWER.replace("os.write(fd, letter * 8192)", 'os.sendfile(fd, os.open("/sim/" + letter.decode(), 0), 0, 8192)')
+        done = simulate(*PYTHON, f"[open('/sim/' + letter, 'w').write(letter * 8192) for letter in 'no']\n{script}")
+        self.assertLessEqual({"oo", "nn"}, {line.split()[2] for line in done.stdout.splitlines()})
+
     def test_a_power_cut_loses_only_what_is_not_synced(self):
         cuts = map(str.split, simulate(*PYTHON, POWER).stdout.splitlines())
         statuses, synced, unsynced, listed = map(set, zip(*cuts))
@@ -233,10 +238,14 @@ class Refusals(WithFolder):
         self.assertEqual(done.stdout, "")
         self.assertIn("cannot simulate geth", done.stderr)
 
-    def test_a_static_program_is_named(self):
-        program = self.compiled("int main(void) { return 0; }", "-static")
-        for words in [program], ["sh", "-c", program]:
-            self.assertIn(f"{program} is linked statically", simulate(*words, code=UNSIMULATED).stderr)
+    def test_a_static_interpreter_is_named(self):
+        (script := self.dir / "script").write_text(f"#!{self.compiled('int main(void) { return 0; }', '-static')}\n")
+        script.chmod(0o755)
+        for words in [script], ["sh", "-c", script]:
+            self.assertIn(f"{script} has a static interpreter", simulate(*words, code=UNSIMULATED).stderr)
+
+    def test_a_pseudo_terminal_is_named(self):
+        self.assertIn("pseudo-terminal", simulate(*PYTHON, "import os; os.openpty()", code=UNSIMULATED).stderr)
 
     def test_a_set_uid_program_is_named(self):
         program = self.compiled("int main(void) { return 0; }")
@@ -244,13 +253,6 @@ class Refusals(WithFolder):
         program.chmod(0o4755)
         for words in [program], ["sh", "-c", program]:
             self.assertIn(f"{program} is set-uid", simulate(*words, code=UNSIMULATED).stderr)
-
-    def test_a_go_program_is_named(self):
-        """Go's linker adds this section to every program, and the test then needs no Go."""
-        program = self.compiled('__attribute__((section(".go.buildinfo"))) char mark = 1;\n'
-                                "int main(void) { return 0; }")
-        for words in [program], ["sh", "-c", program]:
-            self.assertIn(f"{program} is written in Go", simulate(*words, code=UNSIMULATED).stderr)
 
     def test_the_limit_of_threads_is_named(self):
         program = self.compiled(THREADS, "-pthread")
@@ -265,6 +267,10 @@ class Refusals(WithFolder):
     def test_an_unknown_call_has_a_backtrace(self):
         program = self.compiled("#include <unistd.h>\nint main(void) { return syscall(999); }", "-rdynamic")
         self.assertRegex(simulate(program, code=UNSIMULATED).stderr, r"(?s)call 999 is not.*in `program`.*\(main\+")
+
+    def test_a_static_programs_unknown_call_is_named(self):
+        program = self.compiled("#include <unistd.h>\nint main(void) { return syscall(999); }", "-static")
+        self.assertRegex(simulate(program, code=UNSIMULATED).stderr, r"(?s)call 999 is not.*in `program`.*\[0x4")
 
     def test_a_spinning_thread_has_a_backtrace(self):
         program = self.compiled("int main(void) { for (;;); }", "-rdynamic")

@@ -6,6 +6,7 @@
 
 /* So that a loop which only reads the clock comes to an end. */
 #define READING_NS 50u
+#define READINGS_IN_A_TURN 1000u
 #define YIELD_NS 20000u
 /* Any later time is never; this one still fits 64 bits of nanoseconds. */
 #define SECONDS_MAX INT64_C(8000000000)
@@ -15,6 +16,16 @@ static uint64_t origin_ns(clockid_t clock)
     return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI
                ? SIMK_WALL_NS
                : SIMK_BOOT_NS;
+}
+
+bool simk_is_cpu_clock(clockid_t clock)
+{
+    return clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID || clock < 0;
+}
+
+bool simk_is_valid(const struct timespec *time)
+{
+    return time->tv_sec >= 0 && (uint64_t)time->tv_nsec < SIMK_SECOND;
 }
 
 static uint64_t ns_of(const struct timespec *t)
@@ -58,10 +69,24 @@ uint64_t simk_at(clockid_t clock, const struct timespec *time)
 
 /* ---- reading */
 
+/* A loop that reads the clock and makes no call may be waiting for another thread, as Go's do. */
+static void count_reading(void)
+{
+    static uint64_t calls, readings;
+    readings = simk->calls == calls ? readings + 1u : 1u;
+    calls = simk->calls;
+    if (readings % READINGS_IN_A_TURN == 0)
+        simk_preempt(1);
+}
+
 static uint64_t read_ns(clockid_t clock)
 {
-    /* The vDSO still leads here while a stopped run makes its backtrace. */
-    return simk == NULL ? 0 : (simk->now_ns += READING_NS) + origin_ns(clock);
+    if (simk == NULL) /* the vDSO still leads here while a stopped run makes its backtrace */
+        return 0;
+    count_reading();
+    simk->now_ns += READING_NS;
+    simk_process()->cpu_ns += READING_NS;
+    return simk_is_cpu_clock(clock) ? simk_process()->cpu_ns : simk->now_ns + origin_ns(clock);
 }
 
 long simk_clock_gettime(clockid_t clock, struct timespec *out)
@@ -120,11 +145,13 @@ static long sleep_until(struct simk_call *c, uint64_t until_ns, struct timespec 
 
 long simk_call_nanosleep(struct simk_call *c)
 {
-    return sleep_until(c, simk_after(c->a[0].p), c->a[1].p);
+    return simk_is_valid(c->a[0].p) ? sleep_until(c, simk_after(c->a[0].p), c->a[1].p) : -EINVAL;
 }
 
 long simk_call_clock_nanosleep(struct simk_call *c)
 {
+    if (!simk_is_valid(c->a[2].p))
+        return -EINVAL;
     return (c->a[1].n & TIMER_ABSTIME) != 0
                ? sleep_until(c, simk_at((clockid_t)c->a[0].n, c->a[2].p), NULL)
                : sleep_until(c, simk_after(c->a[2].p), c->a[3].p);
@@ -170,8 +197,13 @@ long simk_call_itimer(struct simk_call *c)
     const struct itimerval wanted =
         sets && c->a[1].p != NULL ? *(struct itimerval *)c->a[1].p : (struct itimerval){0};
     struct itimerval *old = c->a[sets ? 2 : 1].p;
-    if ((int)c->a[0].n != ITIMER_REAL)
-        simk_stop(SIMK_UNSUPPORTED, "a timer of CPU time is not simulated");
+    if ((unsigned)c->a[0].n > ITIMER_PROF || wanted.it_value.tv_sec < 0)
+        return -EINVAL;
+    if ((int)c->a[0].n != ITIMER_REAL) { /* computing takes no time, so it never expires */
+        if (old != NULL)
+            *old = (struct itimerval){0};
+        return 0;
+    }
     if (old != NULL)
         *old = (struct itimerval){.it_interval = timeval_of(simk_process()->alarm_interval_ns),
                                   .it_value = timeval_of(alarm_left_ns())};

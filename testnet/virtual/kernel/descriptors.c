@@ -6,7 +6,7 @@
 #include <sys/file.h>
 #include <sys/sysmacros.h>
 
-#include "testnet/virtual/kernel/kernel_internal.h"
+#include "testnet/virtual/kernel/tcp.h"
 
 #define DESCRIPTORS_MAX 65536u /* the supervisor's limit on open files */
 #define LOCK_RETRY_NS (5u * SIMK_MS)
@@ -14,6 +14,11 @@
 
 static struct simk_descriptor table[DESCRIPTORS_MAX];
 static uint32_t table_end;
+
+static bool has_table(void)
+{
+    return !simk_thread()->is_vforked;
+}
 
 static enum simk_kind kind_of(const struct stat *about, uint32_t inode)
 {
@@ -28,35 +33,40 @@ static enum simk_kind kind_of(const struct stat *about, uint32_t inode)
 
 struct simk_descriptor *simk_descriptor_opened(int fd, struct stat *about)
 {
-    static struct simk_descriptor closed;
+    static struct simk_descriptor uncached;
     if ((unsigned)fd >= DESCRIPTORS_MAX || SYS(fstat, fd, about) != 0) {
-        closed = (struct simk_descriptor){0};
-        return &closed;
+        uncached = (struct simk_descriptor){0};
+        return &uncached;
     }
     const uint32_t inode = simk_inode_of(about);
     /* A pipe or socket may be shared by processes.  All eventfds and the like have one inode. */
     const bool has_own_inode = S_ISFIFO(about->st_mode) || S_ISSOCK(about->st_mode);
-    table[fd] = (struct simk_descriptor){
+    struct simk_descriptor *d = has_table() ? &table[fd] : &uncached;
+    *d = (struct simk_descriptor){
         .kind = kind_of(about, inode),
+        .protocol = S_ISSOCK(about->st_mode) ? simk_protocol_of(fd) : SIMK_OTHER,
         .inode = inode,
         .key = has_own_inode
                    ? about->st_dev << 32 ^ about->st_ino
                    : KEY_OF_OBJECT | (uint64_t)simk_thread()->process << 32 | (uint32_t)fd};
     if ((uint32_t)fd >= table_end)
         table_end = (uint32_t)fd + 1u;
-    return &table[fd];
+    return d;
 }
 
 struct simk_descriptor *simk_descriptor(int fd)
 {
     struct stat about;
-    return (unsigned)fd < DESCRIPTORS_MAX && table[fd].kind != SIMK_UNKNOWN
+    return (unsigned)fd < DESCRIPTORS_MAX && table[fd].kind != SIMK_UNKNOWN && has_table()
                ? &table[fd]
                : simk_descriptor_opened(fd, &about);
 }
 
 static void forget(uint32_t first, uint32_t last)
 {
+    if (!has_table())
+        return;
+    simk_timers_forget(first, last);
     for (uint32_t fd = first; fd <= last && fd < table_end; fd++)
         table[fd] = (struct simk_descriptor){0};
 }
@@ -70,6 +80,8 @@ long simk_call_close(struct simk_call *c)
 {
     if (is_simulators(c->a[0].n))
         return -EBADF;
+    if (simk->may_abort && simk_descriptor((int)c->a[0].n)->protocol == SIMK_TCP)
+        simk_tcp_close((int)c->a[0].n);
     forget((uint32_t)c->a[0].n, (uint32_t)c->a[0].n);
     return simk_call_pass(c);
 }
@@ -97,6 +109,8 @@ static long copy(struct simk_call *c)
     struct stat about;
     if (fd < 0)
         return fd;
+    if (fd != (int)c->a[0].n)
+        forget((uint32_t)fd, (uint32_t)fd);
     struct simk_descriptor *to = simk_descriptor_opened((int)fd, &about);
     /* Logs come to descriptors 1 and 2, and stay whole for the reader of a failure. */
     to->is_fragile = from.is_fragile && fd > 2;

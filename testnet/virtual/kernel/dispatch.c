@@ -29,6 +29,12 @@ long simk_call_succeed(struct simk_call *c)
     return 0;
 }
 
+long simk_call_refuse(struct simk_call *c)
+{
+    (void)c;
+    return -EPERM;
+}
+
 long simk_call_absent(struct simk_call *c)
 {
     (void)c;
@@ -81,8 +87,12 @@ long simk_answer(struct simk_call *c)
     if ((unsigned long)c->number >= sizeof ANSWERS / sizeof ANSWERS[0] ||
         ANSWERS[c->number] == NULL)
         simk_stop(SIMK_UNSUPPORTED, "system call %ld is not simulated", c->number);
-    simk_maybe_yield(c, YIELD_ONE_IN);
+    if (c->number != SYS_exit) /* Go has given the thread's stack away by then */
+        simk_maybe_yield(c, YIELD_ONE_IN);
     simk->now_ns += CALL_NS;
+    simk_process()->cpu_ns += CALL_NS;
+    if (simk->now_ns >= simk_next_timer_ns)
+        simk_timers_expire(c);
     const long result = ANSWERS[c->number](c);
     simk_record(c, result);
     if (simk_thread()->signalled || simk_thread()->kill_pending)

@@ -1,7 +1,7 @@
 /* Takes a process over.  Linux turns each system call that is made outside this library into SIGSYS
  * (syscall user dispatch), so the futexes inside glibc and Rust are caught too. */
 #define _GNU_SOURCE
-#include <elf.h>
+#include <asm/prctl.h>
 #include <signal.h>
 #include <sys/mman.h>
 
@@ -28,8 +28,9 @@ __asm__(".text\n"
         "ud2\n"
         ".size __restore_rt, . - __restore_rt\n");
 
-void simk_trap_calls(void)
+void simk_thread_enter(uint32_t slot)
 {
+    SYS(arch_prctl, ARCH_SET_GS, &simk->threads[slot].slot);
     if (SYS(prctl, PR_SET_SYSCALL_USER_DISPATCH, PR_SYS_DISPATCH_ON, __ehdr_start,
             (uintptr_t)__etext - (uintptr_t)__ehdr_start, 0) != 0)
         simk_stop(SIMK_UNAVAILABLE, "this kernel has no syscall user dispatch");
@@ -64,7 +65,18 @@ static void on_trap(int number, siginfo_t *info, void *context)
         registers[REG_RAX] = result;
 }
 
-static void read_auxiliary_vector(char **environment)
+void simk_handle_traps(uint64_t flags)
+{
+    const struct {
+        void (*handler)(int, siginfo_t *, void *);
+        uint64_t flags;
+        void (*restorer)(void);
+        uint64_t mask;
+    } trap = {on_trap, flags | SA_SIGINFO | HAS_RESTORER, __restore_rt, UINT64_MAX};
+    SYS(rt_sigaction, SIGSYS, &trap, 0, sizeof trap.mask);
+}
+
+static Elf64_auxv_t *read_auxiliary_vector(char **environment)
 {
     while (*environment != NULL)
         environment++;
@@ -75,17 +87,12 @@ static void read_auxiliary_vector(char **environment)
         else if (v->a_type == AT_RANDOM)
             (void)simk_fill_random(value.p, AT_RANDOM_BYTES);
     }
+    return (void *)(environment + 1);
 }
 
 /* Runs before any other library's constructor, in the turn of the thread that called execve. */
 __attribute__((constructor)) static void enter(int argc, char **argv, char **environment)
 {
-    const struct {
-        void (*handler)(int, siginfo_t *, void *);
-        uint64_t flags;
-        void (*restorer)(void);
-        uint64_t mask;
-    } trap = {on_trap, SA_SIGINFO | HAS_RESTORER, __restore_rt, UINT64_MAX};
     const long mapped = SYS(mmap, 0, sizeof *simk, PROT_READ | PROT_WRITE,
                             MAP_SHARED | MAP_NORESERVE, SIMK_STATE_FD, 0);
     if (mapped < 0) {
@@ -95,9 +102,19 @@ __attribute__((constructor)) static void enter(int argc, char **argv, char **env
         SYS(exit_group, 127);
     }
     simk = (void *)mapped;
-    simk_self = simk->turn;
+    simk_handle_traps(0);
+    simk_thread_enter(simk->turn);
     simk_program_begins(argc, argv);
-    read_auxiliary_vector(environment);
-    SYS(rt_sigaction, SIGSYS, &trap, 0, sizeof trap.mask);
-    simk_trap_calls();
+    Elf64_auxv_t *vector = read_auxiliary_vector(environment);
+    if (simk->static_program[0] != '\0')
+        simk_load_program(argv, vector);
+}
+
+long simk_call_arch_prctl(struct simk_call *c)
+{
+    if ((int)c->a[0].n == ARCH_SET_GS)
+        simk_stop(SIMK_UNSUPPORTED, "the register gs is the simulator's");
+    if ((int)c->a[0].n == ARCH_SET_FS)
+        simk_libc_remember();
+    return simk_call_quiet(c);
 }

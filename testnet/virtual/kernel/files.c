@@ -1,8 +1,8 @@
 /* Opening, resizing and syncing files. */
 #define _GNU_SOURCE
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "base/core/rng.h"
@@ -10,6 +10,8 @@
 
 /* A sync takes between half of this and one and a half. */
 #define SYNC_NS SIMK_MS
+/* Linux moves a terminal's bytes in a thread of its own, at moments that no seed decides. */
+#define PTMX makedev(5, 2)
 
 uint32_t simk_inode_of(const struct stat *about)
 {
@@ -30,7 +32,7 @@ void simk_name_inode(uint32_t inode, const char *path)
 {
     struct simk_inode *file = &simk->inodes[inode];
     if (!file->is_known && inode > simk->settings.copied_inodes)
-        file->modified_ns = SIMK_WALL_NS + simk->now_ns;
+        simk_touch(inode);
     file->is_known = true;
     if (inode >= simk->inode_end)
         simk->inode_end = inode + 1u;
@@ -43,7 +45,7 @@ void simk_name_inode(uint32_t inode, const char *path)
 static void note_size(uint32_t inode, uint64_t bytes)
 {
     struct simk_inode *file = &simk->inodes[inode];
-    file->modified_ns = SIMK_WALL_NS + simk->now_ns;
+    simk_touch(inode);
     simk_pages_reclaim(inode, (uint32_t)((bytes + SIMK_PAGE_BYTES - 1u) / SIMK_PAGE_BYTES));
     if (bytes == 0)
         simk_file_synced(inode);
@@ -51,13 +53,9 @@ static void note_size(uint32_t inode, uint64_t bytes)
         file->synced_bytes = bytes;
 }
 
-static long fault_at_open(struct simk_call *c, int folder, const char *path, long flags)
+static long fault_at_open(struct simk_call *c, const char *path, bool exists)
 {
     char pattern[SIMK_FILE_BYTES];
-    struct stat about;
-    const bool exists = SYS(newfstatat, folder, path, &about, 0) == 0;
-    if (exists ? simk_inode_of(&about) == 0 : (flags & O_CREAT) == 0)
-        return 0;
     simk_file_pattern(pattern, path);
     return simk_fault_at(c, SIMK_AT_OPEN, pattern, !exists);
 }
@@ -84,7 +82,8 @@ long simk_call_open(struct simk_call *c)
 {
     const union simk_argument *a = c->number == SYS_openat ? c->a + 1 : c->a;
     const int folder = c->number == SYS_openat ? (int)c->a[0].n : AT_FDCWD;
-    const char *path = a[0].p;
+    const char *path = simk_real_path(a[0].p);
+    struct stat about;
     const long mode = a[c->number == SYS_creat ? 1 : 2].n;
     long flags = c->number == SYS_creat ? O_WRONLY | O_CREAT | O_TRUNC : a[1].n, fd;
     if (path == NULL)
@@ -95,10 +94,15 @@ long simk_call_open(struct simk_call *c)
     /* To a program these are pipes or terminals, which `> /dev/stderr` does not empty. */
     if (strcmp(path, "/dev/stdout") == 0 || strcmp(path, "/dev/stderr") == 0)
         flags = (flags & ~O_TRUNC) | O_APPEND;
-    if (simk_is_fragile(path) && (fd = fault_at_open(c, folder, path, flags)) != 0)
+    const bool exists = SYS(newfstatat, folder, path, &about, 0) == 0;
+    const bool is_on_disk = exists ? simk_inode_of(&about) != 0 : (flags & O_CREAT) != 0;
+    if (exists && S_ISCHR(about.st_mode) && about.st_rdev == PTMX)
+        simk_stop(SIMK_UNSUPPORTED, "a pseudo-terminal is not simulated");
+    if (is_on_disk && simk_is_fragile(path) && (fd = fault_at_open(c, path, exists)) != 0)
         return fd;
     simk->may_be_ready = true; /* inotify */
-    fd = SYS(openat, folder, path, flags, mode);
+    fd = exists && is_on_disk && S_ISFIFO(about.st_mode) ? simk_open_fifo(c, folder, path, flags)
+                                                         : SYS(openat, folder, path, flags, mode);
     if (fd >= 0)
         note_open((int)fd, folder, path, flags);
     return fd;
@@ -122,7 +126,7 @@ static void save_page(int fd, uint32_t inode, uint32_t index)
     long len = SYS(pread64, fd, bytes, SIMK_PAGE_BYTES, offset);
     if (len == -EBADF) { /* it is open only for writing */
         char path[32];
-        (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+        (void)simk_format(path, sizeof path, "/proc/self/fd/%d", fd);
         const long readable = SYS(open, path, O_RDONLY);
         len = SYS(pread64, readable, bytes, SIMK_PAGE_BYTES, offset);
         SYS(close, readable);

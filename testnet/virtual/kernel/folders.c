@@ -42,7 +42,14 @@ static void entry_of(struct simk_entry *out, struct place p)
     memcpy(parent, p.path, begin);
     memcpy(parent + begin, ".", 2);
     out->folder = SYS(newfstatat, p.folder, parent, &about, 0) == 0 ? simk_inode_of(&about) : 0;
-    (void)snprintf(out->name, sizeof out->name, "%.*s", (int)(end - begin), p.path + begin);
+    (void)simk_format(out->name, sizeof out->name, "%.*s", (int)(end - begin), p.path + begin);
+}
+
+static void touch_folder_of(struct place p)
+{
+    struct simk_entry entry;
+    entry_of(&entry, p);
+    simk_touch(entry.folder);
 }
 
 /* ---- the list of changes */
@@ -75,7 +82,8 @@ static void keep_file(struct simk_change *change, struct place p)
 
 void simk_note_creation(int folder, const char *path, uint32_t inode)
 {
-    if (!simk_is_fragile(path) || inode == 0)
+    touch_folder_of((struct place){folder, path});
+    if (!simk_is_fragile(path))
         return;
     struct simk_change *change = add_change();
     change->inode = inode;
@@ -116,9 +124,17 @@ static long create(struct simk_call *c, enum simk_site site, struct place p)
     return result;
 }
 
-long simk_call_mkdir(struct simk_call *c)
+long simk_call_make(struct simk_call *c)
 {
-    return create(c, SIMK_AT_OPEN, place_of(c, c->number == SYS_mkdirat, 0));
+    return create(c, SIMK_AT_OPEN,
+                  place_of(c, c->number == SYS_mkdirat || c->number == SYS_mknodat, 0));
+}
+
+long simk_call_symlink(struct simk_call *c)
+{
+    return create(c, SIMK_AT_OPEN,
+                  c->number == SYS_symlink ? place_of(c, false, 1)
+                                           : (struct place){(int)c->a[1].n, c->a[2].p});
 }
 
 long simk_call_link(struct simk_call *c)
@@ -127,9 +143,11 @@ long simk_call_link(struct simk_call *c)
 }
 
 /* Makes the call, and keeps the change if it succeeds. */
-static long finish(struct simk_call *c, bool has_change)
+static long finish(struct simk_call *c, struct place removed, bool has_change)
 {
     const long result = simk_call_pass(c);
+    if (result == 0)
+        touch_folder_of(removed);
     if (has_change && result != 0)
         simk_change_drop(simk->change_count - 1u, SIMK_DISK);
     return result;
@@ -153,9 +171,11 @@ long simk_call_rename(struct simk_call *c)
         entry_of(&change->to, to);
         keep_file(change, to);
     }
-    result = finish(c, is_fragile);
-    if (result == 0 && inode != 0)
+    result = finish(c, from, is_fragile);
+    if (result == 0 && inode != 0) {
         simk_name_inode(inode, to.path);
+        touch_folder_of(to);
+    }
     return result;
 }
 
@@ -171,5 +191,5 @@ long simk_call_unlink(struct simk_call *c)
         entry_of(&change->from, p);
         keep_file(change, p);
     }
-    return finish(c, is_fragile);
+    return finish(c, p, is_fragile);
 }

@@ -60,6 +60,9 @@ long simk_call_futex(struct simk_call *c)
         return wake(c, FUTEX_BITSET_MATCH_ANY);
     case FUTEX_WAKE_BITSET:
         return wake(c, (uint32_t)c->a[5].n);
+    case FUTEX_REQUEUE: /* musl's waiters look at their word again, and then wait on the other */
+        c->a[2].n = INT32_MAX;
+        return wake(c, FUTEX_BITSET_MATCH_ANY);
     default:
         simk_stop(SIMK_UNSUPPORTED, "futex operation %d is not simulated", operation);
     }

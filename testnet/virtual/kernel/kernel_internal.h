@@ -5,6 +5,7 @@
  * A function that answers a call returns its result, or a negated errno. */
 #pragma once
 
+#include <elf.h>
 #include <errno.h>
 #include <sys/stat.h>
 #include <sys/time.h>
@@ -12,6 +13,7 @@
 #include <ucontext.h>
 
 #include "testnet/virtual/kernel/calls.h"
+#include "testnet/virtual/kernel/format.h"
 #include "testnet/virtual/kernel/raw.h"
 #include "testnet/virtual/kernel/scheduler.h"
 #include "testnet/virtual/kernel/unsynced.h"
@@ -34,12 +36,18 @@ struct simk_call {
 #define SIMK_DECLARE(call, function) long simk_call_##function(struct simk_call *c);
 SIMK_CALLS(SIMK_DECLARE)
 
-/* The slot of the calling thread. */
-extern _Thread_local uint32_t simk_self __attribute__((tls_model("initial-exec")));
+/* Returns the slot of the calling thread.  Thread-local storage would need the register fs, which a
+ * static program and Go's runtime take for themselves. */
+static inline uint32_t simk_self(void)
+{
+    uint32_t slot;
+    __asm__ volatile("movl %%gs:0, %0" : "=r"(slot));
+    return slot;
+}
 
 static inline struct simk_thread *simk_thread(void)
 {
-    return &simk->threads[simk_self];
+    return &simk->threads[simk_self()];
 }
 
 static inline struct simk_process *simk_process(void)
@@ -49,7 +57,7 @@ static inline struct simk_process *simk_process(void)
 
 static inline void simk_assert_turn(void)
 {
-    TD_ASSERT(simk->turn == simk_self);
+    TD_ASSERT(simk->turn == simk_self());
     TD_ASSERT(simk->upcall == SIMK_NO_UPCALL);
 }
 
@@ -65,10 +73,19 @@ void simk_sum_text(struct simk_call *c, const char *text);
 
 /* ---- entry.c */
 
-/* Makes Linux trap the calling thread's system calls. */
-void simk_trap_calls(void);
+/* Gives the calling thread its slot, and makes Linux trap its system calls. */
+void simk_thread_enter(uint32_t slot);
+/* Installs the handler of those traps, with these further flags of sigaction. */
+void simk_handle_traps(uint64_t flags);
 /* Returns from a signal's handler.  gdb unwinds through a function of this name. */
 void __restore_rt(void); /* NOLINT */
+
+/* ---- loader.c */
+
+/* Maps simk->static_program and runs it, with the stack on which these two lie. */
+__attribute__((noreturn)) void simk_load_program(char **argv, Elf64_auxv_t *vector);
+/* Returns that program's path for /proc/self/exe, and any other path as it is. */
+const char *simk_real_path(const char *path);
 
 /* ---- turns.c */
 
@@ -76,10 +93,15 @@ void __restore_rt(void); /* NOLINT */
 void simk_park(void);
 /* Blocks every signal until the call ends, and fills c->mask. */
 void simk_block_signals(struct simk_call *c);
-/* Lets others run until this thread is woken or interrupted, or until that virtual time. */
+/* Ends a call that did not come through the trap. */
+void simk_unblock_signals(const struct simk_call *c);
+/* Lets others run until this thread is woken or interrupted, or until that virtual time.  Unless
+ * it stalls, a timer of its process ends the wait too. */
 void simk_wait(struct simk_call *c, enum simk_wait what, uint64_t until_ns);
 /* Gives the turn away with these odds, and stalls if the machine is busy. */
 void simk_maybe_yield(struct simk_call *c, uint32_t one_in);
+/* Does so between two calls. */
+void simk_preempt(uint32_t one_in);
 /* Gives the supervisor the turn, and returns when this thread has it again. */
 void simk_ask(struct simk_call *c, enum simk_upcall upcall);
 /* Ends the run, with a reason and this thread's backtrace. */
@@ -98,10 +120,21 @@ uint64_t simk_after_ms(int ms);
 /* Returns the virtual time at which that clock shows `time`; SIMK_NEVER for NULL. */
 uint64_t simk_at(clockid_t clock, const struct timespec *time);
 struct timespec simk_timespec(uint64_t ns);
+bool simk_is_valid(const struct timespec *time);
+bool simk_is_cpu_clock(clockid_t clock);
 /* These answer as the system calls of their names do. */
 long simk_clock_gettime(clockid_t clock, struct timespec *out);
 long simk_gettimeofday(struct timeval *out, struct timezone *zone);
 long simk_time(time_t *out);
+
+/* ---- timers.c */
+
+/* No timer of this process is due before this virtual time. */
+extern uint64_t simk_next_timer_ns;
+void simk_timers_expire(struct simk_call *c);
+/* Removes the timers with these descriptors; or all, in the child of a fork. */
+void simk_timers_forget(uint32_t first_fd, uint32_t last_fd);
+void simk_timers_clear(void);
 
 /* ---- vdso.c */
 
@@ -118,6 +151,9 @@ long simk_with_mask(struct simk_call *c, const uint64_t *mask, long (*wait)(stru
 /* Ends the process if a signal is pending that would, so that the supervisor need not find out. */
 void simk_take_fatal_signal(struct simk_call *c);
 
+/* Returns whether `pid` names this process, as in the calls kill and wait4. */
+bool simk_is_target(const struct simk_process *p, int pid);
+
 /* ---- descriptors.c */
 
 enum simk_kind {
@@ -128,8 +164,11 @@ enum simk_kind {
     SIMK_OUTPUT, /* the run's standard output or error */
 };
 
+enum simk_protocol : uint8_t { SIMK_OTHER, SIMK_TCP, SIMK_UDP };
+
 struct simk_descriptor {
     enum simk_kind kind;
+    enum simk_protocol protocol;
     bool is_fragile; /* faults and power cuts apply to it */
     bool is_synchronous;
     uint32_t inode; /* on the disk; 0: elsewhere */
@@ -143,16 +182,34 @@ struct simk_descriptor *simk_descriptor_opened(int fd, struct stat *about);
 
 /* ---- poll.c */
 
+/* Returns the events of poll that a descriptor has now. */
+unsigned simk_events(int fd);
 /* Waits until a descriptor may have these events, or until that virtual time. */
 void simk_wait_for_file(struct simk_call *c, int fd, uint32_t events, uint64_t until_ns);
 
 /* ---- transfer.c */
 
-/* Makes a call on the stream in its first argument.  Where the kernel would wait for these events,
- * the thread waits in virtual time. */
-long simk_stream_call(struct simk_call *c, uint32_t events, long flags);
+/* The next two concern a call on the stream in its first argument.  This one fails with EAGAIN
+ * where the kernel would wait. */
+long simk_attempt(struct simk_call *c);
+/* Repeats such an attempt whenever the stream has these events, if the call is one that waits. */
+long simk_stream_call(struct simk_call *c, uint32_t events, long flags,
+                      long (*attempt)(struct simk_call *c));
+/* Returns whether a call with these flags of send and recv waits on this descriptor. */
+bool simk_would_wait(int fd, long flags);
+/* Returns the virtual time at which SO_RCVTIMEO or SO_SNDTIMEO ends a wait that begins now. */
+uint64_t simk_socket_deadline(int fd, uint32_t events);
+
+/* ---- sockets.c */
+
+enum simk_protocol simk_protocol_of(int fd);
+/* Returns an option of the level SOL_SOCKET, as the kernel has it. */
+int simk_socket_option(int fd, int name);
 /* Returns whether the call sends to the address of a socket among the host's files. */
 bool simk_sends_outside(const struct simk_call *c);
+/* These come before and after a UDP socket sends. */
+void simk_udp_prepare(int fd);
+void simk_udp_deliver(void);
 
 /* ---- files.c */
 
@@ -165,9 +222,18 @@ void simk_name_inode(uint32_t inode, const char *path);
 /* Saves what a write is about to replace.  A negative offset means the file's position. */
 void simk_before_write(int fd, int64_t offset, uint64_t len);
 
+/* ---- fifos.c */
+
+long simk_open_fifo(struct simk_call *c, int folder, const char *path, long flags);
+
+/* ---- status.c */
+
+/* Notes that a file or folder is modified now. */
+void simk_touch(uint32_t inode);
+
 /* ---- folders.c */
 
-/* Notes that this path was made, which a power cut can undo. */
+/* Notes that this path was made, which modifies its folder, and which a power cut can undo. */
 void simk_note_creation(int folder, const char *path, uint32_t inode);
 /* Makes the changes of a folder durable; with 0, those of all. */
 void simk_folder_synced(uint32_t inode);

@@ -1,7 +1,6 @@
 /* What a program learns about its machine: random bytes, processors, memory and used time. */
 #define _GNU_SOURCE
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -109,23 +108,24 @@ static int make_up(char *out, size_t room, const char *name, int pid)
     const struct simk_process *p = &simk->processes[index];
     const char *state = index == 0 ? "Z (zombie)" : p->stopped ? "T (stopped)" : "S (sleeping)";
     if (strcmp(name, "stat") == 0)
-        return snprintf(out, room,
-                        "%d (program) %c %d %ld 0 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 100000 102400000 "
-                        "10000 0 0 0 0 0 0 0 0 0 0 0 0 0 17 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n",
-                        pid, state[0], p->parent, SYS(getpgid, pid));
+        return simk_format(
+            out, room,
+            "%d (program) %c %d %ld 0 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 100000 102400000 "
+            "10000 0 0 0 0 0 0 0 0 0 0 0 0 0 17 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n",
+            pid, state[0], p->parent, SYS(getpgid, pid));
     if (strcmp(name, "status") == 0)
-        return snprintf(out, room,
-                        "Name:\tprogram\nState:\t%s\nPid:\t%d\nPPid:\t%d\nVmSize:\t100000 kB\n"
-                        "VmHWM:\t40000 kB\nVmRSS:\t40000 kB\nThreads:\t1\n",
-                        state, pid, p->parent);
+        return simk_format(out, room,
+                           "Name:\tprogram\nState:\t%s\nPid:\t%d\nPPid:\t%d\nVmSize:\t100000 kB\n"
+                           "VmHWM:\t40000 kB\nVmRSS:\t40000 kB\nThreads:\t1\n",
+                           state, pid, p->parent);
     if (strcmp(name, "statm") == 0)
-        return snprintf(out, room, "25000 10000 2000 1000 0 20000 0\n");
+        return simk_format(out, room, "25000 10000 2000 1000 0 20000 0\n");
     if (strcmp(name, "cgroup") == 0)
-        return snprintf(out, room, "0::/\n");
+        return simk_format(out, room, "0::/\n");
     if (strcmp(name, "mountinfo") == 0)
-        return snprintf(out, room, "1 0 8:1 / / rw - tmpfs tmpfs rw\n");
+        return simk_format(out, room, "1 0 8:1 / / rw - tmpfs tmpfs rw\n");
     if (strcmp(name, "mounts") == 0)
-        return snprintf(out, room, "tmpfs / tmpfs rw 0 0\n");
+        return simk_format(out, room, "tmpfs / tmpfs rw 0 0\n");
     return 0;
 }
 
@@ -133,8 +133,8 @@ static int make_up_uuid(char *out, size_t room)
 {
     uint32_t words[4];
     (void)simk_fill_random(words, sizeof words);
-    return snprintf(out, room, "%08x-%04x-4%03x-8%03x-%04x%08x\n", words[0], words[1] >> 16,
-                    words[1] & 0xFFFu, words[2] >> 20, words[2] & 0xFFFFu, words[3]);
+    return simk_format(out, room, "%08x-%04x-4%03x-8%03x-%04x%08x\n", words[0], words[1] >> 16,
+                       words[1] & 0xFFFu, words[2] >> 20, words[2] & 0xFFFFu, words[3]);
 }
 
 /* Copies a process's list of mappings without the devices and inodes, which the host numbers. */

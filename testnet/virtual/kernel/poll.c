@@ -7,12 +7,14 @@
 
 #include "testnet/virtual/kernel/kernel_internal.h"
 
+#define RETRY_NS SIMK_MS
+
 /* The set may have one entry for several threads that wait on a file. */
 static uint32_t events_of_others(uint64_t key)
 {
     uint32_t events = 0;
     for (uint32_t i = 0; i < simk->thread_end; i++) {
-        if (simk->waits[i] != SIMK_ON_FILES && i != simk_self)
+        if (simk->waits[i] != SIMK_ON_FILES && i != simk_self())
             continue;
         const struct simk_thread *t = &simk->threads[i];
         for (uint32_t k = 0; k < t->watch_count; k++)
@@ -25,13 +27,19 @@ static void watch(int fd, uint32_t events, bool may_differ)
 {
     struct simk_thread *self = simk_thread();
     const uint64_t key = simk_descriptor(fd)->key;
-    if (self->watch_count == SIMK_WATCHES_MAX)
-        simk_stop(SIMK_UNSUPPORTED, "a thread polls more than %u descriptors", SIMK_WATCHES_MAX);
+    TD_ASSERT(self->watch_count < SIMK_WATCHES_MAX);
     self->watches[self->watch_count++] = (struct simk_watch){key, events};
     struct epoll_event entry = {
         .events = (may_differ ? events_of_others(key) : events) | EPOLLONESHOT, .data.u64 = key};
     if (SYS(epoll_ctl, SIMK_READY_FD, EPOLL_CTL_MOD, fd, &entry) == -ENOENT)
         SYS(epoll_ctl, SIMK_READY_FD, EPOLL_CTL_ADD, fd, &entry);
+}
+
+unsigned simk_events(int fd)
+{
+    struct pollfd file = {.fd = fd, .events = POLLIN | POLLOUT | POLLRDHUP};
+    SYS(poll, &file, 1, 0);
+    return (uint16_t)file.revents;
 }
 
 void simk_wait_for_file(struct simk_call *c, int fd, uint32_t events, uint64_t until_ns)
@@ -43,19 +51,26 @@ void simk_wait_for_file(struct simk_call *c, int fd, uint32_t events, uint64_t u
 
 /* ---- poll and select */
 
+/* A thread with more descriptors than it can watch looks again and again. */
+static void wait_for_all(struct simk_call *c, const struct pollfd *files, size_t count,
+                         uint64_t until_ns)
+{
+    simk_thread()->watch_count = 0;
+    for (size_t i = 0; i < count && i < SIMK_WATCHES_MAX; i++)
+        if (files[i].fd >= 0)
+            watch(files[i].fd, (uint16_t)files[i].events, true);
+    const bool retries = count > SIMK_WATCHES_MAX && simk->now_ns + RETRY_NS < until_ns;
+    simk_wait(c, SIMK_ON_FILES, retries ? simk->now_ns + RETRY_NS : until_ns);
+}
+
 static long poll_until(struct simk_call *c, struct pollfd *files, size_t count, uint64_t until_ns)
 {
-    for (;;) {
+    for (;; wait_for_all(c, files, count, until_ns)) {
         const long ready = SYS(poll, files, count, 0);
         if (ready != 0 || simk->now_ns >= until_ns)
             return ready;
         if (simk_interruption(c, false) != 0)
             return -EINTR;
-        simk_thread()->watch_count = 0;
-        for (size_t i = 0; i < count; i++)
-            if (files[i].fd >= 0)
-                watch(files[i].fd, (uint16_t)files[i].events, true);
-        simk_wait(c, SIMK_ON_FILES, until_ns);
     }
 }
 
@@ -77,7 +92,7 @@ static long wait_in_select(struct simk_call *c)
     /* The two calls' timeouts differ only in the unit of the second member. */
     const long unit_ns = c->number == SYS_select ? 1000 : 1;
     struct timespec *timeout = c->a[4].p;
-    struct pollfd files[SIMK_WATCHES_MAX];
+    struct pollfd files[FD_SETSIZE];
     size_t count = 0;
     for (int fd = 0; fd < (int)c->a[0].n; fd++) {
         short events = 0;
@@ -86,9 +101,8 @@ static long wait_in_select(struct simk_call *c)
             if (set != NULL && (set[fd / 8] >> fd % 8 & 1) != 0)
                 events |= EVENTS[i];
         }
-        if (events != 0 && count == SIMK_WATCHES_MAX)
-            simk_stop(SIMK_UNSUPPORTED, "a thread polls more than %u descriptors",
-                      SIMK_WATCHES_MAX);
+        if (events != 0 && count == FD_SETSIZE)
+            simk_stop(SIMK_UNSUPPORTED, "a thread selects more than %d descriptors", FD_SETSIZE);
         if (events != 0)
             files[count++] = (struct pollfd){.fd = fd, .events = events};
     }

@@ -12,6 +12,9 @@
 /* Below a new thread's stack pointer: the red zone, and room for the frame that starts it. */
 #define START_FRAME_BYTES 1024u
 #define FRAME_ALIGNMENT 64u
+#define NAMESPACES                                                                                 \
+    (CLONE_NEWCGROUP | CLONE_NEWIPC | CLONE_NEWNET | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWUSER |  \
+     CLONE_NEWUTS)
 
 /* Makes the call clone.  The new thread calls simk_thread_begins with `frame`, which is also its
  * stack pointer, and then returns from that frame as from a signal's handler. */
@@ -32,8 +35,7 @@ __asm__(".text\n"
 
 void simk_thread_begins(const ucontext_t *frame)
 {
-    simk_self = (uint32_t)frame->uc_mcontext.gregs[REG_OLDMASK];
-    simk_trap_calls();
+    simk_thread_enter((uint32_t)frame->uc_mcontext.gregs[REG_OLDMASK]);
     simk_park();
 }
 
@@ -48,12 +50,9 @@ static uint32_t add_thread(const struct simk_call *c, uint32_t process)
 
 /* The program expects the new thread to come out of the call with its maker's registers.  It gets
  * them from a copy of the trap's frame. */
-static long make_thread(struct simk_call *c)
+static long make_thread(struct simk_call *c, uint32_t thread)
 {
-    const long flags = c->a[0].n;
-    if ((flags & CLONE_SETTLS) == 0)
-        simk_stop(SIMK_UNSUPPORTED, "a thread without storage of its own is not simulated");
-    const uint32_t thread = add_thread(c, simk_thread()->process);
+    const long flags = c->a[0].n & ~CLONE_VFORK;
     char *below = (char *)c->a[1].p - START_FRAME_BYTES;
     ucontext_t *frame = (void *)(below - (uintptr_t)below % FRAME_ALIGNMENT);
     memcpy(frame, c->frame, offsetof(ucontext_t, uc_sigmask) + sizeof c->mask);
@@ -87,7 +86,19 @@ static uint32_t add_process(void)
     return process;
 }
 
-/* vfork and posix_spawn become fork, since the child would share the parent's slot and table. */
+/* posix_spawn's child leaves its error in its parent's memory. */
+static long spawn(struct simk_call *c)
+{
+    const uint32_t process = add_process(), thread = add_thread(c, process);
+    const long pid = make_thread(c, thread);
+    simk->processes[process].pid = (int)pid;
+    simk->threads[thread].is_vforked = true;
+    for (simk_thread()->vfork_child = process; simk_thread()->vfork_child != 0;)
+        simk_wait(c, SIMK_ON_CHILD, SIMK_NEVER);
+    return pid;
+}
+
+/* vfork becomes fork, since the child would overwrite the stack on which its parent waits. */
 static long make_process(struct simk_call *c)
 {
     const bool is_clone = c->number == SYS_clone;
@@ -100,24 +111,28 @@ static long make_process(struct simk_call *c)
         simk->processes[process].pid = simk->threads[thread].tid = (int)pid;
         return pid;
     }
-    simk_self = thread;
+    simk_thread_enter(thread);
+    simk_timers_clear();
     if (is_clone && c->a[1].p != NULL)
         c->frame->uc_mcontext.gregs[REG_RSP] = c->a[1].n;
-    simk_trap_calls();
     simk_park();
     return 0;
 }
 
 long simk_call_clone(struct simk_call *c)
 {
-    return c->number == SYS_clone && (c->a[0].n & CLONE_THREAD) != 0 ? make_thread(c)
-                                                                     : make_process(c);
+    const long flags = c->number == SYS_clone ? c->a[0].n : 0;
+    if ((flags & NAMESPACES) != 0)
+        return -EPERM;
+    if ((flags & CLONE_THREAD) != 0)
+        return make_thread(c, add_thread(c, simk_thread()->process));
+    return (flags & CLONE_VFORK) != 0 && c->a[1].p != NULL ? spawn(c) : make_process(c);
 }
 
 static bool is_last_thread(void)
 {
     for (uint32_t i = 0; i < simk->thread_end; i++)
-        if (i != simk_self && simk->threads[i].process == simk_thread()->process)
+        if (i != simk_self() && simk->threads[i].process == simk_thread()->process)
             return false;
     return true;
 }
@@ -131,6 +146,35 @@ long simk_call_exit(struct simk_call *c)
     return simk_call_quiet(c);
 }
 
+/* musl's detached threads unmap their own stack just before they end.  The trap is on it. */
+long simk_call_munmap(struct simk_call *c)
+{
+    return (uintptr_t)c - (uintptr_t)c->a[0].p < (size_t)c->a[1].n ? 0 : simk_call_quiet(c);
+}
+
+/* The kernel does not know which children are stopped.  Returns the id of one, or 0. */
+static int report_stop(const struct simk_call *c, siginfo_t *info, long options)
+{
+    const bool is_waitid = c->number == SYS_waitid;
+    const int first = (int)c->a[0].n, id = (int)c->a[1].n;
+    const int pid = !is_waitid ? first : first == P_ALL ? -1 : first == P_PGID ? -id : id;
+    for (struct simk_process *p = simk->processes; p < simk->processes + SIMK_PROCESSES_MAX; p++) {
+        const int number = p->unreported;
+        if (number == 0 || p->parent != simk_process()->pid || !simk_is_target(p, pid) ||
+            (options & (p->stopped ? WSTOPPED : WCONTINUED)) == 0)
+            continue;
+        *info =
+            (siginfo_t){.si_signo = SIGCHLD, .si_code = p->stopped ? CLD_STOPPED : CLD_CONTINUED};
+        info->si_pid = p->pid;
+        info->si_status = number;
+        if (!is_waitid && c->a[1].p != NULL)
+            *(int *)c->a[1].p = p->stopped ? W_STOPCODE(number) : __W_CONTINUED;
+        p->unreported = (options & WNOWAIT) != 0 ? number : 0;
+        return p->pid;
+    }
+    return 0;
+}
+
 long simk_call_wait(struct simk_call *c)
 {
     const bool is_waitid = c->number == SYS_waitid;
@@ -140,6 +184,10 @@ long simk_call_wait(struct simk_call *c)
     if (usage->p != NULL) /* it would have real times */
         memset(usage->p, 0, sizeof(struct rusage));
     for (;;) {
+        const int stopped =
+            (options->n & (WSTOPPED | WCONTINUED)) != 0 ? report_stop(c, info, options->n) : 0;
+        if (stopped != 0)
+            return is_waitid ? 0 : stopped;
         long result = is_waitid ? SYS(waitid, c->a[0].n, c->a[1].n, info, options->n | WNOHANG, 0)
                                 : SYS(wait4, c->a[0].n, c->a[1].p, options->n | WNOHANG, 0);
         if (result != 0 || !waits || (is_waitid && info->si_pid != 0))
@@ -157,6 +205,9 @@ long simk_call_prctl(struct simk_call *c)
         return simk_control_call(c);
     case PR_SET_PDEATHSIG: /* the kernel would send it at a moment of its own */
         simk_process()->death_signal = (int)c->a[1].n;
+        return 0;
+    case PR_GET_PDEATHSIG:
+        *(int *)c->a[1].p = simk_process()->death_signal;
         return 0;
     case PR_SET_CHILD_SUBREAPER:
         simk_process()->is_subreaper = c->a[1].n != 0;

@@ -1,7 +1,6 @@
 /* execve, and what the simulator learns from a new program's command line. */
 #define _GNU_SOURCE
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "testnet/virtual/kernel/executable.h"
@@ -19,7 +18,8 @@ static bool begins_with(const char *text, const char *prefix)
 /* A program cannot leave the simulation by clearing its environment. */
 long simk_call_execve(struct simk_call *c)
 {
-    const char *path = c->a[0].p, *problem = simk_executable_problem(path);
+    const char *path = simk_real_path(c->a[0].p);
+    const char *problem = simk_executable_problem(simk->static_program, path);
     const char *variables[VARIABLES_MAX + 3u];
     const uint64_t all = UINT64_MAX;
     size_t count = 0;
@@ -41,7 +41,7 @@ long simk_call_execve(struct simk_call *c)
     simk_take_fatal_signal(c);
     simk->may_be_ready = true; /* it closes descriptors */
     SYS(rt_sigprocmask, SIG_SETMASK, &c->mask, 0, sizeof all);
-    const long result = SYS(execve, path, c->a[1].p, variables);
+    const long result = simk_execute(path, c->a[1].p, variables);
     SYS(rt_sigprocmask, SIG_SETMASK, &all, 0, sizeof all);
     return result;
 }
@@ -61,8 +61,8 @@ static void add_word(char name[SIMK_NAME_BYTES], const char *path)
 {
     const char *slash = strrchr(path, '/');
     const size_t len = strlen(name);
-    (void)snprintf(name + len, SIMK_NAME_BYTES - len, "%s%.20s", len > 0 ? " " : "",
-                   slash != NULL ? slash + 1 : path);
+    (void)simk_format(name + len, SIMK_NAME_BYTES - len, "%s%.20s", len > 0 ? " " : "",
+                      slash != NULL ? slash + 1 : path);
     for (char *at = name; *at != '\0'; at++)
         if ((unsigned char)*at < ' ' || (unsigned char)*at > '~')
             *at = '?';
@@ -86,10 +86,12 @@ void simk_program_begins(int argc, char **argv)
     const char *home = home_of(argc, argv);
     struct stat about;
     for (uint32_t i = simk->thread_end; i-- > 0;) /* execve has ended the other threads */
-        if (i != simk_self && simk->threads[i].process == simk_thread()->process)
+        if (i != simk_self() && simk->threads[i].process == simk_thread()->process)
             simk_thread_remove(i);
     simk_thread()->tid = p->pid;
     simk_thread()->exit_futex = 0;
+    simk_thread()->is_vforked = false;
+    simk_vfork_end(simk_thread()->process);
     p->name[0] = '\0';
     for (int i = 0; i < argc && i < NAME_WORDS && (i == 0 || argv[i][0] != '-'); i++)
         add_word(p->name, argv[i]);

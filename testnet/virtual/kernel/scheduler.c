@@ -5,11 +5,11 @@
 #include <linux/futex.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
 
 #include "base/core/rng.h"
+#include "testnet/virtual/kernel/format.h"
 #include "testnet/virtual/kernel/raw.h"
 
 #define EVENTS_MAX 64
@@ -76,7 +76,7 @@ static void fire_alarms(void)
 
 static uint32_t stop_simulation(enum simk_upcall upcall, const char *why)
 {
-    (void)snprintf(simk->why, sizeof simk->why, "%s", why);
+    (void)simk_format(simk->why, sizeof simk->why, "%s", why);
     simk_report(upcall);
     return SIMK_NO_THREAD;
 }
@@ -161,6 +161,7 @@ uint32_t simk_thread_add(uint32_t process)
         if (t->process != 0)
             continue;
         memset(t, 0, offsetof(struct simk_thread, watches));
+        t->slot = i;
         t->process = process;
         simk->due_ns[i] = 0;
         if (i >= simk->thread_end)
@@ -228,9 +229,13 @@ static void kill_now(uint32_t process)
 
 void simk_signal(uint32_t process, int number)
 {
+    struct simk_process *p = &simk->processes[process];
     /* A real stop would reach the threads at a moment of the kernel's choice. */
-    if (number == SIGSTOP || number == SIGTSTP || number == SIGCONT)
-        simk->processes[process].stopped = number != SIGCONT;
+    if (p->stopped ? number == SIGCONT : number == SIGSTOP || number == SIGTSTP) {
+        p->stopped = !p->stopped;
+        p->unreported = number;
+        simk_interrupt(simk_process_find(p->parent));
+    }
     if (number == SIGKILL)
         kill_now(process);
     else if (number != SIGSTOP && number != SIGTSTP)
@@ -259,6 +264,16 @@ static int reaper_of(int parent)
     return i != 0 ? simk->processes[i].pid : 1;
 }
 
+void simk_vfork_end(uint32_t process)
+{
+    for (uint32_t i = 0; i < simk->thread_end; i++) {
+        if (simk->threads[i].process != 0 && simk->threads[i].vfork_child == process) {
+            simk->threads[i].vfork_child = 0;
+            simk_wake(i);
+        }
+    }
+}
+
 void simk_process_remove(uint32_t process)
 {
     const int pid = simk->processes[process].pid, parent = simk->processes[process].parent;
@@ -270,6 +285,7 @@ void simk_process_remove(uint32_t process)
     simk->ended[(uint32_t)pid % SIMK_PROCESSES_MAX].pid = pid;
     simk->ended[(uint32_t)pid % SIMK_PROCESSES_MAX].last_call = simk->processes[process].last_call;
     simk->processes[process] = (struct simk_process){0};
+    simk_vfork_end(process);
     simk->root_has_ended |= pid == simk->root_pid;
     simk->may_be_ready = true; /* the kernel has closed its descriptors */
     simk_interrupt(simk_process_find(parent));

@@ -41,5 +41,7 @@ void simk_interrupt(uint32_t process);
 void simk_signal(uint32_t process, int number);
 /* Returns whether the process has ended, waiting for that in real time if `waits`. */
 bool simk_has_ended(int pid, bool waits);
+/* Lets the thread go on that has lent its memory to this process, if one has. */
+void simk_vfork_end(uint32_t process);
 /* Forgets a process that has ended, and tells its parent and children. */
 void simk_process_remove(uint32_t process);

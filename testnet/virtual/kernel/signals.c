@@ -1,7 +1,9 @@
 /* Signals.  They are real, but a thread blocks all of them until its call ends, so a handler runs
  * only in its thread's turn.  The program's own mask is kept aside, and never has SIGSYS. */
 #define _GNU_SOURCE
+#include <fcntl.h>
 #include <signal.h>
+#include <string.h>
 
 #include "testnet/virtual/kernel/kernel_internal.h"
 
@@ -85,7 +87,7 @@ long simk_with_mask(struct simk_call *c, const uint64_t *mask, long (*wait)(stru
 
 /* ---- sending */
 
-static bool is_target(const struct simk_process *p, int pid)
+bool simk_is_target(const struct simk_process *p, int pid)
 {
     if (pid > 0)
         return p->pid == pid;
@@ -100,7 +102,7 @@ long simk_call_kill(struct simk_call *c)
     const long result = number < 0 || number > SIGNAL_MAX ? -EINVAL : SYS(kill, pid, 0);
     simk_block_signals(c);
     for (uint32_t i = 1; result == 0 && number != 0 && i < SIMK_PROCESSES_MAX; i++) {
-        if (!is_target(&simk->processes[i], pid))
+        if (!simk_is_target(&simk->processes[i], pid))
             continue;
         if (number == SIGKILL && i == simk_thread()->process)
             simk_thread()->kill_pending = true;
@@ -112,14 +114,38 @@ long simk_call_kill(struct simk_call *c)
     return result;
 }
 
-long simk_call_tgkill(struct simk_call *c)
+long simk_call_pidfd_signal(struct simk_call *c)
 {
-    const int number = (int)c->a[2].n;
+    static const char FIELD[] = "\nPid:\t";
+    char text[256] = "";
+    const long checked = SYS(pidfd_send_signal, c->a[0].n, 0, 0, c->a[3].n);
+    if (checked != 0)
+        return checked;
+    (void)simk_format(text, sizeof text, "/proc/self/fdinfo/%d", (int)c->a[0].n);
+    const long fd = SYS(open, text, O_RDONLY);
+    SYS(read, fd, text, sizeof text - 1u);
+    SYS(close, fd);
+    const char *field = strstr(text, FIELD);
+    if (field == NULL)
+        return -EBADF;
+    c->a[0].n = 0;
+    for (const char *digit = field + sizeof FIELD - 1u; *digit >= '0' && *digit <= '9'; digit++)
+        c->a[0].n = c->a[0].n * 10 + (*digit - '0');
+    return c->a[0].n > 0 ? simk_call_kill(c) : -ESRCH;
+}
+
+/* For one thread, or with a value. */
+long simk_call_directed_signal(struct simk_call *c)
+{
+    const int number =
+        (int)c->a[c->number == SYS_tkill || c->number == SYS_rt_sigqueueinfo ? 1 : 2].n;
+    const int pid = c->number == SYS_tkill ? simk_process()->pid : (int)c->a[0].n;
     if (number == SIGKILL || number == SIGSTOP || number == SIGTSTP) { /* for the whole process */
+        c->a[0].n = pid;
         c->a[1].n = number;
         return simk_call_kill(c);
     }
-    simk_interrupt(simk_process_find((int)c->a[0].n));
+    simk_interrupt(simk_process_find(pid));
     return simk_call_quiet(c);
 }
 
@@ -149,6 +175,9 @@ long simk_call_sigaction(struct simk_call *c)
     action.mask &= ~simk_signal_bit(SIGSYS);
     const bool sets = c->a[1].p != NULL && number != SIGSYS;
     const long result = SYS(rt_sigaction, number, sets ? &action : NULL, c->a[2].p, c->a[3].n);
+    /* So Go says that its stacks have no room for a handler. */
+    if (number == SIGSYS && (action.flags & SA_ONSTACK) != 0)
+        simk_handle_traps(SA_ONSTACK);
     if (number == SIGSYS && c->a[2].p != NULL)
         *(struct action *)c->a[2].p = (struct action){.handler = SIG_DFL};
     return result;
@@ -156,7 +185,12 @@ long simk_call_sigaction(struct simk_call *c)
 
 long simk_call_sigaltstack(struct simk_call *c)
 {
-    const long result = simk_call_quiet(c);
+    /* The kernel's answer depends on the stack pointer, and the trap may be on that other stack. */
+    long result = SYS_sigaltstack, stack = c->frame->uc_mcontext.gregs[REG_RSP];
+    __asm__ volatile("xchg %1, %%rsp; syscall; xchg %1, %%rsp"
+                     : "+a"(result), "+d"(stack)
+                     : "D"(c->a[0].p), "S"(c->a[1].p)
+                     : "rcx", "r11", "memory");
     if (result == 0 && c->a[0].p != NULL) /* or the trap's return would restore the old one */
         c->frame->uc_stack = *(const stack_t *)c->a[0].p;
     return result;

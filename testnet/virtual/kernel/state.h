@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <time.h>
 
 #include "testnet/virtual/kernel/control.h"
 
@@ -29,12 +30,12 @@ enum { SIMK_READY_FD = 1000, SIMK_STATE_FD = 1001 };
 /* A node with its `tandem settle` has about 25 threads, so 64 of them fit. */
 #define SIMK_THREADS_MAX 2048u
 #define SIMK_PROCESSES_MAX 512u
-#define SIMK_WATCHES_MAX 512u /* descriptors in one poll */
+#define SIMK_WATCHES_MAX 512u /* descriptors in a poll that events can end */
 #define SIMK_INODES_MAX (1u << 20)
 #define SIMK_PAGE_BYTES 4096u
-#define SIMK_PAGES_MAX (1u << 17) /* 512 MiB that are overwritten and not synced */
-#define SIMK_CHANGES_MAX 8192u    /* of folders that are not synced */
-#define SIMK_LISTENERS_MAX (1u << 16)
+#define SIMK_PAGES_MAX (1u << 17)    /* 512 MiB that are overwritten and not synced */
+#define SIMK_CHANGES_MAX 8192u       /* of folders that are not synced */
+#define SIMK_BINDINGS_MAX (1u << 15) /* TCP sockets that a program has bound */
 #define SIMK_STREAMS_MAX (1u << 21)
 #define SIMK_FAULTS_MAX 256u
 #define SIMK_COUNTERS 4096u /* of a table by hash, in which collisions do no harm */
@@ -54,6 +55,7 @@ enum simk_wait {
     SIMK_ON_FILES,
     SIMK_ON_CHILD,
     SIMK_ON_LOCK,
+    SIMK_ON_FIFO,
     SIMK_SLEEPS,
     SIMK_STALLS, /* no signal ends this */
 };
@@ -66,12 +68,15 @@ struct simk_watch {
 
 struct simk_thread {
     uint32_t go;
+    uint32_t slot;    /* its own; the thread's register gs points here */
     uint32_t process; /* 0: the slot is free */
     int tid;
-    bool woken;        /* by what it waited for */
-    bool signalled;    /* a signal may be pending */
-    bool kill_pending; /* it kills its own process at the end of its call */
-    uint64_t mask;     /* of the signals that its program blocks */
+    bool woken;           /* by what it waited for */
+    bool signalled;       /* a signal may be pending */
+    bool kill_pending;    /* it kills its own process at the end of its call */
+    uint64_t mask;        /* of the signals that its program blocks */
+    bool is_vforked;      /* it uses its parent's memory until it begins a program */
+    uint32_t vfork_child; /* the process for which it waits so; 0: none */
     uintptr_t futex, exit_futex;
     uint32_t futex_bits;
     bool futex_shared;
@@ -89,21 +94,23 @@ struct simk_process {
     int pid; /* 0: the slot is free */
     int parent, death_signal;
     bool stopped, is_subreaper;
-    uint32_t machine;                     /* the inode of its home; 0: none */
+    int unreported;   /* the signal that has stopped or continued it, until its parent asks */
+    uint32_t machine; /* the inode of its home; 0: none */
     uint64_t alarm_ns, alarm_interval_ns; /* 0: none */
-    uint64_t last_call;
+    uint64_t last_call, cpu_ns;
     struct simk_streams streams;
     char name[SIMK_NAME_BYTES]; /* such as "tandem start n2" */
 };
 
 /* A file or folder of the disk, at the index of its inode number. */
 struct simk_inode {
-    bool is_known;        /* the members below are set */
-    uint16_t kept;        /* its links in SIMK_KEPT */
-    uint32_t machine;     /* that has written it since its last sync; 0: it is synced */
-    uint32_t failed_on;   /* the machine on which a sync of it has failed; 0: none */
-    uint32_t pages;       /* the first of its saved pages; 0: none */
-    uint64_t modified_ns; /* by the wall clock */
+    bool is_known;       /* the members below are set */
+    uint16_t kept;       /* its links in SIMK_KEPT */
+    uint32_t machine;    /* that has written it since its last sync; 0: it is synced */
+    uint32_t failed_on;  /* the machine on which a sync of it has failed; 0: none */
+    uint32_t pages;      /* the first of its saved pages; 0: none */
+    uint64_t changed_ns; /* by the wall clock; 0: never, and the next two are not set */
+    struct timespec modified, accessed;
     uint64_t dirty_ns, synced_bytes;
     char pattern[SIMK_FILE_BYTES]; /* its name, with * for numbers */
 };
@@ -130,9 +137,12 @@ struct simk_change {
     uint64_t time_ns;
 };
 
-struct simk_listener {
+/* A TCP socket that a program has bound.  It may have been closed since. */
+struct simk_binding {
     uint32_t host, serial; /* serial 0: the slot is free */
     uint16_t port;
+    bool listens, reuses_address, reuses_port;
+    uint32_t backlog, queued;
 };
 
 struct simk_active_fault {
@@ -209,8 +219,12 @@ struct simk_state {
     uint64_t failure_call;          /* 0: none is marked */
     uint32_t starts[SIMK_COUNTERS]; /* by command line */
 
-    uint32_t next_port, socket_serial, listener_count;
-    struct simk_listener listeners[SIMK_LISTENERS_MAX];
+    char static_program[SIMK_PATH_BYTES]; /* that the thread with the turn begins; "": none */
+
+    uint32_t next_port, socket_serial, binding_end;
+    struct simk_binding bindings[SIMK_BINDINGS_MAX];
+    bool may_abort;                  /* a program has set SO_LINGER */
+    uint32_t aborted[SIMK_COUNTERS]; /* the latest ends of connections that were reset so */
 
     uint64_t stream_count;
     struct {

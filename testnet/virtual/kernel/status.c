@@ -26,6 +26,15 @@ static uint64_t stream_number(uint64_t host_number)
     return simk->streams[slot].number;
 }
 
+void simk_touch(uint32_t inode)
+{
+    struct simk_inode *file = &simk->inodes[inode];
+    file->modified = simk_timespec(SIMK_WALL_NS + simk->now_ns);
+    if (file->changed_ns == 0)
+        file->accessed = file->modified;
+    file->changed_ns = SIMK_WALL_NS + simk->now_ns;
+}
+
 static void make_up(struct stat *about)
 {
     const struct simk_settings *s = &simk->settings;
@@ -36,11 +45,14 @@ static void make_up(struct stat *about)
     const bool keeps_time = inode != 0 ? inode <= s->copied_inodes && S_ISREG(about->st_mode)
                                        : is_stored && about->st_dev != s->root_device &&
                                              about->st_dev != s->proc_device && about->st_nlink > 0;
-    if (inode != 0 && file->modified_ns != 0)
-        about->st_mtim = simk_timespec(file->modified_ns);
-    else if (!keeps_time)
+    if (!keeps_time)
         about->st_mtim = simk_timespec(SIMK_WALL_NS);
     about->st_atim = about->st_ctim = about->st_mtim;
+    if (inode != 0 && file->changed_ns != 0) {
+        about->st_atim = file->accessed;
+        about->st_mtim = file->modified;
+        about->st_ctim = simk_timespec(file->changed_ns);
+    }
     if (inode != 0) {
         about->st_nlink -= file->kept;
         about->st_dev = DISK_DEVICE;
@@ -73,21 +85,28 @@ long simk_call_statfs(struct simk_call *c)
     return 0;
 }
 
+static void set_time(struct timespec *time, const struct timespec *wanted, struct timespec before)
+{
+    if (wanted != NULL && wanted->tv_nsec != UTIME_NOW)
+        *time = wanted->tv_nsec == UTIME_OMIT ? before : *wanted;
+}
+
 long simk_call_utimensat(struct simk_call *c)
 {
     const struct timespec *times = c->a[2].p;
     const char *path = c->a[1].p;
-    struct stat about;
+    struct stat before;
+    const long found =
+        SYS(newfstatat, c->a[0].n, path != NULL ? path : "", &before, c->a[3].n | AT_EMPTY_PATH);
     const long result = simk_call_pass(c);
-    if (result != 0 || (times != NULL && times[1].tv_nsec == UTIME_OMIT) ||
-        SYS(newfstatat, c->a[0].n, path != NULL ? path : "", &about, c->a[3].n | AT_EMPTY_PATH) !=
-            0)
+    if (result != 0 || found != 0)
         return result;
-    /* 0 would mean that it was never modified. */
-    simk->inodes[simk_inode_of(&about)].modified_ns =
-        times == NULL || times[1].tv_nsec == UTIME_NOW
-            ? SIMK_WALL_NS + simk->now_ns
-            : (uint64_t)times[1].tv_sec * SIMK_SECOND + (uint64_t)times[1].tv_nsec +
-                  (times[1].tv_sec == 0);
+    const uint32_t inode = simk_inode_of(&before);
+    struct simk_inode *file = &simk->inodes[inode];
+    make_up(&before);
+    simk_touch(inode);
+    file->accessed = file->modified;
+    set_time(&file->accessed, times, before.st_atim);
+    set_time(&file->modified, times != NULL ? times + 1 : NULL, before.st_mtim);
     return 0;
 }

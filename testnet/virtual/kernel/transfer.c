@@ -5,12 +5,12 @@
 #include <sys/socket.h>
 #include <sys/uio.h>
 
-#include "testnet/virtual/kernel/kernel_internal.h"
+#include "testnet/virtual/kernel/tcp.h"
 
 /* The buffers of a call, in whichever form it takes them. */
 struct buffers {
     struct iovec one;
-    const struct iovec *list;
+    struct iovec *list;
     size_t count;
 };
 
@@ -47,8 +47,7 @@ static long socket_flags(const struct simk_call *c)
 
 /* ---- streams */
 
-/* Returns the deadline that SO_RCVTIMEO or SO_SNDTIMEO gives. */
-static uint64_t socket_deadline(int fd, uint32_t events)
+uint64_t simk_socket_deadline(int fd, uint32_t events)
 {
     struct timeval limit = {0};
     socklen_t len = sizeof limit;
@@ -58,32 +57,65 @@ static uint64_t socket_deadline(int fd, uint32_t events)
                : simk_after(&(struct timespec){limit.tv_sec, limit.tv_usec * 1000});
 }
 
-static bool would_wait(int fd, long flags, long *status)
+bool simk_would_wait(int fd, long flags)
 {
-    *status = (flags & MSG_DONTWAIT) != 0 ? O_NONBLOCK : SYS(fcntl, fd, F_GETFL);
-    return *status >= 0 && (*status & O_NONBLOCK) == 0;
+    return (flags & MSG_DONTWAIT) == 0 && (SYS(fcntl, fd, F_GETFL) & O_NONBLOCK) == 0;
 }
 
-long simk_stream_call(struct simk_call *c, uint32_t events, long flags)
+long simk_attempt(struct simk_call *c)
+{
+    const long fd = c->a[0].n, status = SYS(fcntl, fd, F_GETFL);
+    if (status < 0 || (status & O_NONBLOCK) != 0)
+        return simk_call_pass(c);
+    /* Nobody else runs meanwhile, so nobody sees the changed flag. */
+    SYS(fcntl, fd, F_SETFL, status | O_NONBLOCK);
+    const long result = simk_call_pass(c);
+    SYS(fcntl, fd, F_SETFL, status);
+    return result;
+}
+
+long simk_stream_call(struct simk_call *c, uint32_t events, long flags,
+                      long (*attempt)(struct simk_call *c))
 {
     const int fd = (int)c->a[0].n;
-    long status;
-    for (uint64_t until_ns = 0; would_wait(fd, flags, &status);) {
-        /* Nobody else runs meanwhile, so nobody sees the changed flag. */
-        SYS(fcntl, fd, F_SETFL, status | O_NONBLOCK);
-        long result = simk_call_pass(c);
-        SYS(fcntl, fd, F_SETFL, status);
-        if (result != -EAGAIN)
+    for (uint64_t until_ns = 0;; simk_wait_for_file(c, fd, events, until_ns)) {
+        long result = attempt(c);
+        if (result != -EAGAIN || !simk_would_wait(fd, flags))
             return result;
         if (until_ns == 0)
-            until_ns = socket_deadline(fd, events);
+            until_ns = simk_socket_deadline(fd, events);
         if (simk->now_ns >= until_ns)
             return -EAGAIN;
         if ((result = simk_interruption(c, until_ns == SIMK_NEVER)) != 0)
             return result;
-        simk_wait_for_file(c, fd, events, until_ns);
     }
-    return simk_call_pass(c);
+}
+
+static long attempt_transfer(struct simk_call *c)
+{
+    const long n = c->number;
+    const int fd = (int)c->a[0].n;
+    const enum simk_protocol protocol = simk_descriptor(fd)->protocol;
+    const bool sends = n == SYS_write || n == SYS_writev || n == SYS_sendto || n == SYS_sendmsg;
+    const bool receives = n == SYS_read || n == SYS_readv || n == SYS_recvfrom || n == SYS_recvmsg;
+    if (protocol == SIMK_UDP && sends) {
+        simk_udp_prepare(fd);
+        const long sent = simk_attempt(c);
+        simk_udp_deliver();
+        return sent;
+    }
+    struct buffers b;
+    buffers_of(&b, c);
+    if (protocol != SIMK_TCP || (!sends && (!receives || total_len(&b) == 0)))
+        return simk_attempt(c);
+    struct msghdr message = {.msg_iov = b.list, .msg_iovlen = b.count};
+    simk->may_be_ready = true;
+    if (sends)
+        return simk_tcp_send(fd, &message, total_len(&b), socket_flags(c));
+    const long len = simk_tcp_receive(fd, n == SYS_recvmsg ? c->a[1].p : &message, socket_flags(c));
+    if (len >= 0 && n == SYS_recvfrom && c->a[4].p != NULL)
+        *(socklen_t *)c->a[5].p = 0;
+    return len;
 }
 
 /* A blocking write returns only when all is written, and so does a read with MSG_WAITALL. */
@@ -91,8 +123,7 @@ static long transfer_rest(struct simk_call *c, const struct buffers *b, uint32_t
                           size_t done)
 {
     const long flags = socket_flags(c);
-    long status;
-    if (done == total_len(b) || !would_wait((int)c->a[0].n, flags, &status))
+    if (done >= total_len(b) || !simk_would_wait((int)c->a[0].n, flags))
         return (long)done;
     simk_block_signals(c);
     struct simk_call rest = *c;
@@ -103,7 +134,7 @@ static long transfer_rest(struct simk_call *c, const struct buffers *b, uint32_t
         for (end += b->list[i].iov_len; done < end;) {
             rest.a[1].p = (char *)b->list[i].iov_base + b->list[i].iov_len - (end - done);
             rest.a[2].n = (long)(end - done);
-            const long len = simk_stream_call(&rest, events, flags);
+            const long len = simk_stream_call(&rest, events, flags, attempt_transfer);
             if (len <= 0)
                 return (long)done;
             done += (size_t)len;
@@ -114,8 +145,10 @@ static long transfer_rest(struct simk_call *c, const struct buffers *b, uint32_t
 
 static long transfer(struct simk_call *c, const struct buffers *b, uint32_t events)
 {
-    const long flags = socket_flags(c), len = simk_stream_call(c, events, flags);
-    const bool is_whole = events == EPOLLOUT || (flags & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL;
+    const long flags = socket_flags(c), len = simk_stream_call(c, events, flags, attempt_transfer);
+    const bool is_whole =
+        events == EPOLLOUT || ((flags & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL &&
+                               simk_socket_option((int)c->a[0].n, SO_TYPE) == SOCK_STREAM);
     return len > 0 && is_whole ? transfer_rest(c, b, events, (size_t)len) : len;
 }
 
@@ -153,7 +186,7 @@ long simk_call_read(struct simk_call *c)
 static long write_file(struct simk_call *c, const struct simk_descriptor *d, size_t len)
 {
     const bool has_offset = c->number == SYS_pwrite64 || c->number == SYS_pwritev;
-    struct simk_inode *file = &simk->inodes[d->inode];
+    const struct simk_inode *file = &simk->inodes[d->inode];
     /* The supervisor copies the two files in turn, and must keep the order of their lines. */
     if (d->kind == SIMK_OUTPUT && simk->last_output != d->inode) {
         simk_ask(c, SIMK_FLUSH);
@@ -165,8 +198,9 @@ static long write_file(struct simk_call *c, const struct simk_descriptor *d, siz
             return failed;
         simk_before_write((int)c->a[0].n, has_offset ? c->a[3].n : -1, len);
     }
-    file->modified_ns = SIMK_WALL_NS + simk->now_ns;
     const long written = simk_call_pass(c);
+    if (written > 0)
+        simk_touch(d->inode);
     if (d->is_synchronous)
         simk_file_synced(d->inode);
     return written;

@@ -4,7 +4,6 @@
 #include <linux/futex.h>
 #include <signal.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/core/rng.h"
@@ -13,10 +12,9 @@
 /* On a busy machine one call in so many stalls, for the longest stall halved up to nine times. */
 #define STALL_ONE_IN 300u
 #define STALL_HALVINGS 10u
+#define NO_CALL (-1)
 #define FRAMES_MAX 48
 #define CHECK_MASK_ONE_IN 64u /* since it costs a call */
-
-_Thread_local uint32_t simk_self;
 
 /* The debugger sets this to let the run go on. */
 volatile int simk_resume __attribute__((visibility("default")));
@@ -48,30 +46,47 @@ void simk_block_signals(struct simk_call *c)
     simk_thread()->mask = c->mask;
 }
 
+void simk_unblock_signals(const struct simk_call *c)
+{
+    if (c->has_mask)
+        SYS(rt_sigprocmask, SIG_SETMASK, &c->mask, 0, sizeof c->mask);
+}
+
 void simk_wait(struct simk_call *c, enum simk_wait what, uint64_t until_ns)
 {
     simk_block_signals(c);
     simk_thread()->woken = false;
-    simk->waits[simk_self] = (uint8_t)what;
-    simk->due_ns[simk_self] = until_ns;
+    simk->waits[simk_self()] = (uint8_t)what;
+    const bool has_timer =
+        simk_next_timer_ns < until_ns && what != SIMK_STALLS && !simk_thread()->is_vforked;
+    simk->due_ns[simk_self()] = has_timer ? simk_next_timer_ns : until_ns;
     const uint32_t next = simk_choose();
-    if (next != simk_self) {
+    if (next != simk_self()) {
         simk_hand_over(next);
         simk_park();
     }
-    simk->waits[simk_self] = SIMK_RUNS;
-    simk->due_ns[simk_self] = 0;
+    simk->waits[simk_self()] = SIMK_RUNS;
+    simk->due_ns[simk_self()] = 0;
+    if (simk->now_ns >= simk_next_timer_ns)
+        simk_timers_expire(c);
 }
 
 void simk_maybe_yield(struct simk_call *c, uint32_t one_in)
 {
     const uint64_t draw = td_splitmix64(&simk_process()->streams.preemption);
     const uint32_t low = (uint32_t)draw, high = (uint32_t)(draw >> 32);
-    const uint64_t stall_ns = low % STALL_ONE_IN == 0 && c->number >= 0 ? simk_stall_ns() : 0;
+    const uint64_t stall_ns = low % STALL_ONE_IN == 0 && c->number != NO_CALL ? simk_stall_ns() : 0;
     if (stall_ns != 0)
         simk_wait(c, SIMK_STALLS, simk->now_ns + (stall_ns >> high % STALL_HALVINGS));
     else if (high % one_in == 0)
         simk_wait(c, SIMK_STALLS, 0);
+}
+
+void simk_preempt(uint32_t one_in)
+{
+    struct simk_call call = {.number = NO_CALL};
+    simk_maybe_yield(&call, one_in);
+    simk_unblock_signals(&call);
 }
 
 void simk_ask(struct simk_call *c, enum simk_upcall upcall)
@@ -86,6 +101,7 @@ void simk_backtrace(void)
 {
     void *frames[FRAMES_MAX];
     SYS(prctl, PR_SET_SYSCALL_USER_DISPATCH, PR_SYS_DISPATCH_OFF, 0, 0, 0);
+    simk_libc_resume();
     char *out = simk->backtrace;
     const size_t room = sizeof simk->backtrace - 1u;
     uint32_t *done = &simk->backtrace_done;
@@ -105,7 +121,7 @@ void simk_stop(enum simk_upcall upcall, const char *format, ...)
     va_list args;
     SYS(rt_sigprocmask, SIG_SETMASK, &all, 0, sizeof all);
     va_start(args, format);
-    (void)vsnprintf(simk->why, sizeof simk->why, format, args);
+    (void)simk_vformat(simk->why, sizeof simk->why, format, args);
     va_end(args);
     if (upcall == SIMK_UNSUPPORTED) /* so that --stop-at finds this thread */
         simk_record(&(struct simk_call){.number = SYS_exit_group}, -ENOSYS);

@@ -1,9 +1,9 @@
 #include "testnet/virtual/kernel/unsynced.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "testnet/virtual/kernel/format.h"
 #include "testnet/virtual/kernel/raw.h"
 #include "testnet/virtual/kernel/scheduler.h"
 
@@ -69,7 +69,7 @@ void simk_pages_reclaim(uint32_t inode, uint32_t first)
 
 void simk_kept_path(char out[SIMK_FILE_BYTES], const char *disk, uint64_t number)
 {
-    (void)snprintf(out, SIMK_FILE_BYTES, "%s" SIMK_KEPT "/%" PRIu64, disk, number);
+    (void)simk_format(out, SIMK_FILE_BYTES, "%s" SIMK_KEPT "/%" PRIu64, disk, number);
 }
 
 void simk_change_drop(uint32_t index, const char *disk)

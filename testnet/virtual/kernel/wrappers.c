@@ -17,14 +17,7 @@
 
 #define EXPORTED __attribute__((visibility("default")))
 #define LOCK_YIELD_ONE_IN 200u
-#define NO_CALL (-1)
 #define ERRNO_MAX 4095
-
-static void unblock_signals(const struct simk_call *c)
-{
-    if (c->has_mask)
-        SYS(rt_sigprocmask, SIG_SETMASK, &c->mask, 0, sizeof c->mask);
-}
 
 static long answer(long number, long a, long b, long c, long d, long e, long f)
 {
@@ -32,7 +25,7 @@ static long answer(long number, long a, long b, long c, long d, long e, long f)
     do {
         struct simk_call call = {.number = number, .a = {{a}, {b}, {c}, {d}, {e}, {f}}};
         result = simk != NULL ? simk_answer(&call) : simk_call_quiet(&call);
-        unblock_signals(&call);
+        simk_unblock_signals(&call);
     } while (result == SIMK_RESTART);
     if (result >= 0 || result < -ERRNO_MAX)
         return result;
@@ -117,9 +110,7 @@ EXPORTED int ioctl(int fd, unsigned long request, ...)
 EXPORTED int pthread_mutex_lock(pthread_mutex_t *mutex)
 {
     static const struct timespec NEVER = {.tv_sec = INT64_MAX};
-    struct simk_call call = {.number = NO_CALL};
     if (simk != NULL)
-        simk_maybe_yield(&call, LOCK_YIELD_ONE_IN);
-    unblock_signals(&call);
+        simk_preempt(LOCK_YIELD_ONE_IN);
     return pthread_mutex_timedlock(mutex, &NEVER);
 }

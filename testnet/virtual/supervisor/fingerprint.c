@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/host/checksum.h"
+#include "base/host/file.h"
 #include "td_version.h"
 #include "testnet/virtual/supervisor/supervisor_internal.h"
 
@@ -50,11 +51,18 @@ static uint64_t sum_programs(const struct simv_options *o)
 
 static uint64_t sum_kernel(void)
 {
+    static const char *const BUFFERS[] = {"/proc/sys/net/core/wmem_default",
+                                          "/proc/sys/net/core/wmem_max"};
     struct utsname names = {0};
     uint64_t sum = 0;
     (void)uname(&names);
     add_text(&sum, names.release);
     add_text(&sum, names.version);
+    for (size_t i = 0, len; i < sizeof BUFFERS / sizeof BUFFERS[0]; i++) {
+        char *setting = (char *)td_file_read(BUFFERS[i], SIMK_PAGE_BYTES, &len);
+        add_text(&sum, setting != NULL ? setting : "");
+        free(setting);
+    }
     return sum;
 }
 

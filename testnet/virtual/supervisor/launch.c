@@ -3,6 +3,8 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <net/if.h>
+#include <netinet/in.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -10,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/personality.h>
 #include <sys/resource.h>
@@ -25,7 +28,7 @@
 
 #define NAMESPACES (CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWUTS | CLONE_NEWIPC)
 #define APPARMOR_SWITCH "/proc/sys/kernel/apparmor_restrict_unprivileged_userns"
-#define HOST_NAME "simulated"
+#define HOST_NAME "localhost" /* which every resolver knows */
 #define STACK_BYTES (8u << 20)
 #define OPEN_FILES_MIN 1024u
 #define OPEN_FILES_MAX 65536u
@@ -154,6 +157,20 @@ static bool enter_user_namespace(void)
            simv_write_file("/proc/self/gid_map", group);
 }
 
+/* Without an address other than 127.0.0.1, getaddrinfo takes IPv4 for absent. */
+static bool start_loopback(void)
+{
+    struct ifreq up = {.ifr_name = "lo", .ifr_flags = IFF_UP}, second = {.ifr_name = "lo:1"};
+    const struct sockaddr_in address = {.sin_family = AF_INET,
+                                        .sin_addr = {htonl(INADDR_LOOPBACK + 1)}};
+    memcpy(&second.ifr_addr, &address, sizeof address);
+    const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    const bool is_up = ioctl(fd, SIOCSIFFLAGS, &up) == 0 && ioctl(fd, SIOCSIFADDR, &second) == 0;
+    if (is_up)
+        close(fd);
+    return is_up;
+}
+
 static bool is_restricted_by_apparmor(void)
 {
     size_t len = 0;
@@ -166,7 +183,7 @@ static bool is_restricted_by_apparmor(void)
 static int enter_namespaces(void)
 {
     if ((unshare(NAMESPACES) == 0 || (enter_user_namespace() && unshare(NAMESPACES) == 0)) &&
-        sethostname(HOST_NAME, sizeof HOST_NAME - 1u) == 0)
+        sethostname(HOST_NAME, sizeof HOST_NAME - 1u) == 0 && start_loopback())
         return NODE_EXIT_OK;
     const int cause = errno;
     if ((cause == EPERM || cause == EACCES) && is_restricted_by_apparmor())
@@ -193,7 +210,8 @@ static int exit_code_of(pid_t child)
 /* The kernel ends every process of the namespace when the supervisor ends. */
 static int launch(const struct simv_options *o, struct simv_shared *shared, pid_t caller)
 {
-    const char *problem = simk_executable_problem(o->program);
+    char static_path[SIMK_PATH_BYTES];
+    const char *problem = simk_executable_problem(static_path, o->program);
     if (problem != NULL)
         return simv_fail(NODE_EXIT_UNSIMULATED, "%s %s, and cannot be simulated", o->program,
                          problem);

@@ -21,6 +21,7 @@ static int sources[SIMV_OUTPUTS];
 
 bool simv_output_begin(void)
 {
+    static const struct timespec BEGIN = {.tv_sec = SIMK_WALL_NS / SIMK_SECOND};
     struct stat about;
     for (size_t i = 0; i < SIMV_OUTPUTS; i++) {
         sources[i] = open(PATHS[i], O_RDONLY | O_CREAT | O_CLOEXEC, 0644);
@@ -29,7 +30,8 @@ bool simv_output_begin(void)
         /* They are the last files that are made before the run. */
         simk->settings.output_inodes[i] = (uint32_t)about.st_ino;
         simk->settings.copied_inodes = (uint32_t)about.st_ino;
-        simk->inodes[about.st_ino].modified_ns = SIMK_WALL_NS;
+        simk->inodes[about.st_ino] =
+            (struct simk_inode){.changed_ns = SIMK_WALL_NS, .modified = BEGIN, .accessed = BEGIN};
     }
     return true;
 }

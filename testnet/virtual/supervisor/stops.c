@@ -15,11 +15,14 @@
 
 #define BACKTRACE_S 5
 
-static const char *const WAITS[] = {
-    [SIMK_RUNS] = "its turn",         [SIMK_ON_FUTEX] = "a lock or condition",
-    [SIMK_ON_FILES] = "a descriptor", [SIMK_ON_CHILD] = "a child",
-    [SIMK_ON_LOCK] = "a file's lock", [SIMK_SLEEPS] = "a signal or timer",
-    [SIMK_STALLS] = "its turn"};
+static const char *const WAITS[] = {[SIMK_RUNS] = "its turn",
+                                    [SIMK_ON_FUTEX] = "a lock or condition",
+                                    [SIMK_ON_FILES] = "a descriptor",
+                                    [SIMK_ON_CHILD] = "a child",
+                                    [SIMK_ON_LOCK] = "a file's lock",
+                                    [SIMK_SLEEPS] = "a signal or timer",
+                                    [SIMK_ON_FIFO] = "a named pipe's other end",
+                                    [SIMK_STALLS] = "its turn"};
 
 static const struct simk_thread *thread_with_turn(void)
 {
@@ -90,8 +93,8 @@ int simv_report_spin(uint64_t cpu_ns)
 
 int simv_report_block(void)
 {
-    (void)simv_fail(
-        0, "a thread waits in the kernel, as on opening a named pipe, which is not simulated");
+    (void)simv_fail(0, "a thread waits in the kernel, as on opening a named pipe of the host, "
+                       "which is not simulated");
     print_place();
     simk->failure_call = simk->calls;
     return NODE_EXIT_UNSIMULATED;

@@ -16,6 +16,7 @@
 
 #include "base/host/file.h"
 #include "common/exit_codes.h"
+#include "testnet/virtual/kernel/executable.h"
 #include "testnet/virtual/kernel/raw.h"
 #include "testnet/virtual/supervisor/supervisor_internal.h"
 
@@ -58,8 +59,9 @@ static _Noreturn void become_program(const struct simv_options *o)
         prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
         dup2(open("/dev/null", O_RDONLY), STDIN_FILENO) >= 0 && simv_output_attach() &&
         SYS(close_range, 3, SIMK_READY_FD - 1, 0) == 0 &&
-        SYS(close_range, SIMK_STATE_FD + 1, ~0u, 0) == 0)
-        errno = (int)-SYS(execve, o->program, o->argv, variables);
+        SYS(close_range, SIMK_STATE_FD + 1, ~0u, 0) == 0 &&
+        simk_executable_problem(simk->static_program, o->program) == NULL)
+        errno = (int)-simk_execute(o->program, o->argv, variables);
     _exit(simv_fail(127, "cannot run %s: %s", o->program, strerror(errno)));
 }
 
