@@ -196,7 +196,7 @@ class Disk(WithFolder):
         self.assertEqual(simulate(*PYTHON, FAILED_SYNC).stdout.split(), ["b'nnn'", r"b'on\x00'"])
 
     def test_a_power_cut_loses_what_sendfile_has_not_synced(self):
-        script = POWER.replace("os.write(fd, letter * 8192)", 'os.sendfile(fd, os.open("/sim/" + letter.decode(), 0), 0, 8192)')
+        script = POWER.replace("os.write(fd, letter * 8192)", 'os.sendfile(fd, os.open(b"../" + letter, 0), 0, 8192)')
         done = simulate(*PYTHON, f"[open('/sim/' + letter, 'w').write(letter * 8192) for letter in 'no']\n{script}")
         self.assertLessEqual({"oo", "nn"}, {line.split()[2] for line in done.stdout.splitlines()})
 

@@ -95,9 +95,9 @@
     X(sched_setaffinity, succeed) X(sched_setattr, succeed) X(sched_getattr, absent)               \
     X(sched_setscheduler, succeed) X(sched_getscheduler, succeed) X(sched_setparam, succeed)       \
     X(sched_getparam, quiet) X(sched_get_priority_max, quiet) X(sched_get_priority_min, quiet)     \
-    X(setpriority, succeed) X(ioprio_set, succeed) X(rseq, absent) X(membarrier, quiet)            \
+    X(setpriority, priority) X(ioprio_set, succeed) X(rseq, absent) X(membarrier, quiet)           \
     X(get_mempolicy, absent) X(set_mempolicy, absent) X(mbind, absent)                             \
-    X(sched_rr_get_interval, absent) X(ioprio_get, succeed) X(sethostname, refuse)                 \
+    X(sched_rr_get_interval, succeed) X(ioprio_get, succeed) X(sethostname, refuse)                \
     X(perf_event_open, refuse) X(bpf, refuse)                                                      \
     /* memory */                                                                                   \
     X(brk, quiet) X(mmap, quiet) X(munmap, munmap) X(mremap, quiet) X(mprotect, quiet)             \

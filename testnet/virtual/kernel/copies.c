@@ -34,6 +34,11 @@ static long part(struct simk_call *c, long (*answer)(struct simk_call *c), long 
 
 /* ---- from one descriptor to another */
 
+static int64_t position(struct end e)
+{
+    return e.offset != NULL ? *e.offset : SYS(lseek, e.fd, 0, SEEK_CUR);
+}
+
 static long write_to(struct simk_call *c, struct end to, void *bytes, long len)
 {
     if (to.offset == NULL)
@@ -45,7 +50,7 @@ static long write_to(struct simk_call *c, struct end to, void *bytes, long len)
 
 static long copy_file(struct simk_call *c, struct end to, struct end from, void *chunk, size_t len)
 {
-    const int64_t begin = from.offset != NULL ? *from.offset : SYS(lseek, from.fd, 0, SEEK_CUR);
+    const int64_t begin = position(from);
     long done = 0, got = 0, put = 0;
     for (size_t left = len; left > 0 && put == got; left -= (size_t)put, done += put) {
         got = part(c, simk_call_read, SYS_pread64, from.fd, chunk,
@@ -82,6 +87,18 @@ static long copy(struct simk_call *c, struct end to, struct end from, size_t len
     return result;
 }
 
+/* Limits a copy to what its source has now, since that may be its target too. */
+static long len_without_overlap(struct end to, struct end from, size_t len)
+{
+    struct stat source = {0};
+    SYS(fstat, from.fd, &source);
+    const int64_t begin = position(from), distance = position(to) - begin;
+    const int64_t left = source.st_size > begin ? source.st_size - begin : 0;
+    const int64_t count = (size_t)left < len ? left : (int64_t)len;
+    const bool is_same = simk_inode_of(&source) == simk_descriptor(to.fd)->inode;
+    return is_same && distance < count && -distance < count ? -EINVAL : count;
+}
+
 /* In the next two, the kernel checks the arguments of a copy of no bytes. */
 long simk_call_sendfile(struct simk_call *c)
 {
@@ -100,7 +117,10 @@ long simk_call_copy_file_range(struct simk_call *c)
 {
     const struct end from = {(int)c->a[0].n, c->a[1].p}, to = {(int)c->a[2].n, c->a[3].p};
     const long checked = SYS(copy_file_range, from.fd, from.offset, to.fd, to.offset, 0, c->a[5].n);
-    return checked != 0 && checked != -EXDEV ? checked : copy(c, to, from, (size_t)c->a[4].n);
+    const long len = checked != 0 && checked != -EXDEV
+                         ? checked
+                         : len_without_overlap(to, from, (size_t)c->a[4].n);
+    return len <= 0 ? len : copy(c, to, from, (size_t)len);
 }
 
 /* One end is a pipe, which the flag covers, and the other may be a socket. */

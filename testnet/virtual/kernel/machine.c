@@ -50,10 +50,20 @@ long simk_call_getcpu(struct simk_call *c)
     return simk_getcpu(c->a[0].p, c->a[1].p);
 }
 
+/* The value is only kept.  A group or a user stands for the calling thread. */
 long simk_call_priority(struct simk_call *c)
 {
-    (void)c;
-    return NICE_0;
+    const int tid = (int)c->a[0].n == PRIO_PROCESS ? (int)c->a[1].n : 0, nice = (int)c->a[2].n;
+    struct simk_thread *t = tid == 0 ? simk_thread() : NULL;
+    for (uint32_t i = 0; t == NULL && i < simk->thread_end; i++)
+        if (simk->threads[i].process != 0 && simk->threads[i].tid == tid)
+            t = &simk->threads[i];
+    if (t == NULL)
+        return -ESRCH;
+    if (c->number == SYS_getpriority)
+        return NICE_0 - t->nice;
+    t->nice = nice < PRIO_MIN ? PRIO_MIN : nice < PRIO_MAX ? nice : PRIO_MAX - 1;
+    return 0;
 }
 
 /* Computing takes no virtual time. */

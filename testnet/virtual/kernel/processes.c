@@ -45,6 +45,7 @@ static uint32_t add_thread(const struct simk_call *c, uint32_t process)
     if (thread == SIMK_NO_THREAD)
         simk_stop(SIMK_UNSUPPORTED, "more than %u threads run", SIMK_THREADS_MAX);
     simk->threads[thread].mask = c->mask;
+    simk->threads[thread].nice = simk_thread()->nice;
     return thread;
 }
 

@@ -70,7 +70,7 @@ struct simk_thread {
     uint32_t go;
     uint32_t slot;    /* its own; the thread's register gs points here */
     uint32_t process; /* 0: the slot is free */
-    int tid;
+    int tid, nice;
     bool woken;           /* by what it waited for */
     bool signalled;       /* a signal may be pending */
     bool kill_pending;    /* it kills its own process at the end of its call */

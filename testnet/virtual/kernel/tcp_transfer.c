@@ -6,6 +6,7 @@
 
 /* Linux doubles this, to what TCP's buffer grows to on the loopback device. */
 #define GROWN_BUFFER_BYTES (1280 * 1024)
+#define SEGMENT_BYTES 65536u
 
 static uint32_t *abort_slot(uint32_t end)
 {
@@ -55,14 +56,16 @@ long simk_tcp_receive(int fd, struct msghdr *message, long flags)
     return len;
 }
 
-/* TCP learns that its peer has closed only from the reset that answers the next bytes. */
+/* TCP learns that its peer has closed only from the reset that answers the next segment. */
 static long send_to_closed(int fd, size_t len)
 {
     if ((simk_tcp_change(fd, 0, 0) & (SIMK_TCP_SHUT_DOWN | SIMK_TCP_RESET)) != 0)
         return -EPIPE;
     if ((simk_events(fd) & POLLHUP) != 0)
         (void)simk_tcp_change(fd, 0, SIMK_TCP_RESET);
-    return simk_socket_option(fd, SO_ERROR) != 0 || has_peer_aborted(fd) ? -ECONNRESET : (long)len;
+    return simk_socket_option(fd, SO_ERROR) != 0 || has_peer_aborted(fd)
+               ? -ECONNRESET
+               : (long)(len < SEGMENT_BYTES ? len : SEGMENT_BYTES);
 }
 
 long simk_tcp_send(int fd, const struct msghdr *message, size_t len, long flags)

@@ -153,6 +153,11 @@ class Tcp(Case):
         poll.poll()
         self.fails(errno.EPIPE, client.send, b"?")
 
+    def test_a_long_write_to_a_closed_peer_fails(self):
+        client, accepted = self.pair()
+        accepted.close()
+        self.assertRaises(ConnectionError, client.sendall, CONTENT * 10)
+
     def test_a_half_closed_connection_works_one_way(self):
         client, accepted = self.pair()
         client.shutdown(socket.SHUT_WR)
@@ -227,9 +232,10 @@ class Files(Case):
 
     def test_copy_file_range_keeps_its_offsets(self):
         source, copy = self.file("source", CONTENT), self.file("copy", b"....")
-        offsets = ctypes.c_long(7), ctypes.c_long(1)
-        self.assertEqual(LIBC.copy_file_range(source, ctypes.byref(offsets[0]), copy, ctypes.byref(offsets[1]), 2, 0), 2)
-        self.assertEqual((os.read(copy, 9), [offset.value for offset in offsets]), (b".\7\10.", [9, 3]))
+        begin, to = ctypes.c_long(7), ctypes.c_long(1)
+        self.assertEqual(LIBC.copy_file_range(source, ctypes.byref(begin), copy, ctypes.byref(to), 2, 0), 2)
+        self.assertEqual((os.pread(copy, 9, 0), begin.value, to.value), (b".\7\10.", 9, 3))
+        self.assertEqual((LIBC.copy_file_range(copy, None, copy, None, 2, 0), ctypes.get_errno()), (-1, errno.EINVAL))
 
     def test_splice_passes_through_pipes(self):
         source, copy = self.file("source", CONTENT), self.file("copy")
@@ -290,6 +296,10 @@ class Processes(Case):
         self.assertEqual(os.WSTOPSIG(os.waitpid(pid, os.WUNTRACED)[1]), signal.SIGSTOP)
         os.kill(pid, signal.SIGCONT)
         self.assertEqual(os.waitid(os.P_PID, pid, os.WCONTINUED).si_code, os.CLD_CONTINUED)
+
+    def test_a_child_inherits_niceness(self):
+        said = subprocess.check_output(["nice", "-n", "3", "sh", "-c", "nice; :"])
+        self.assertEqual(int(said), min(os.nice(0) + 3, 19))
 
     def test_a_program_starts_from_a_descriptor(self):
         script = "import os, sys; os.execve(os.open('/bin/sh', 0), ['sh', '-c', 'exit 7'], {})"
