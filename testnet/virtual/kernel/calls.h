@@ -79,7 +79,7 @@
     X(getgroups, quiet) X(capget, quiet) X(prlimit64, quiet) X(getrlimit, quiet)                   \
     X(setrlimit, quiet) X(setresuid, quiet) X(setresgid, quiet) X(setuid, quiet) X(setgid, quiet)  \
     X(setfsuid, quiet) X(setfsgid, quiet) X(capset, quiet) X(execveat, absent) X(setreuid, quiet)  \
-    X(setregid, quiet) X(setgroups, quiet) X(personality, quiet) X(unshare, refuse)                \
+    X(setregid, quiet) X(setgroups, quiet) X(personality, refuse) X(unshare, refuse)               \
     X(setns, refuse) X(ptrace, refuse) X(pidfd_getfd, refuse)                                      \
     /* entry.c and loader.c */                                                                     \
     X(arch_prctl, arch_prctl) X(readlink, readlink) X(readlinkat, readlink)                        \
@@ -103,5 +103,5 @@
     X(brk, quiet) X(mmap, quiet) X(munmap, munmap) X(mremap, quiet) X(mprotect, quiet)             \
     X(madvise, quiet) X(msync, quiet) X(mlock, succeed) X(munlock, succeed) X(mlockall, succeed)   \
     X(munlockall, succeed) X(pkey_alloc, absent) X(mincore, absent) X(mlock2, succeed)             \
-    X(shmget, quiet) X(shmat, quiet) X(shmdt, quiet) X(shmctl, quiet)
+    X(shmget, absent)
 /* clang-format on */

@@ -201,6 +201,12 @@ class OtherSockets(Case):
         client.send(b"?")
         self.fails(errno.ECONNREFUSED, client.recv, 1)
 
+    def test_one_call_moves_several_messages(self):
+        one, other = map(self.enterContext, socket.socketpair(type=socket.SOCK_DGRAM))
+        empty, wait_for_one = ctypes.create_string_buffer(3 * 64), 0x10000
+        self.assertEqual(LIBC.sendmmsg(one.fileno(), empty, 2, 0), 2)
+        self.assertEqual(LIBC.recvmmsg(other.fileno(), empty, 3, wait_for_one, None), 2)
+
     def test_the_machine_knows_its_interfaces(self):
         self.assertIn((1, "lo"), socket.if_nameindex())
 
@@ -240,10 +246,14 @@ class Files(Case):
     def test_splice_passes_through_pipes(self):
         source, copy = self.file("source", CONTENT), self.file("copy")
         (out, into), (client, accepted) = os.pipe(), self.pair()
-        self.addCleanup(os.closerange, out, into + 1)
         self.assertEqual((os.splice(source, into, 100), os.splice(out, client.fileno(), 999)), (100, 100))
         self.assertEqual((os.splice(accepted.fileno(), into, 999), os.splice(out, copy, 999)), (100, 100))
         self.assertEqual(os.pread(copy, 999, 0), CONTENT[:100])
+
+    def test_tee_waits_for_bytes_and_leaves_them(self):
+        (out, into), (copy, into_copy) = os.pipe(), os.pipe()
+        self.thread(lambda: (time.sleep(0.01), os.write(into, b"both")))
+        self.assertEqual((LIBC.tee(out, into_copy, 9, 0), os.read(out, 9), os.read(copy, 9)), (4, b"both", b"both"))
 
     def test_a_named_pipe_waits_for_its_other_end(self):
         os.mkfifo("pipe")
