@@ -142,6 +142,8 @@ static bool is_last_thread(void)
 long simk_call_exit(struct simk_call *c)
 {
     simk_record(c, (int)c->a[0].n);
+    if (simk_next_timer_ns != SIMK_NEVER) /* the others may have begun to wait before it was set */
+        simk_interrupt(simk_thread()->process);
     simk_report(c->number == SYS_exit_group || is_last_thread() ? SIMK_PROCESS_ENDS
                                                                 : SIMK_THREAD_ENDS);
     return simk_call_quiet(c);

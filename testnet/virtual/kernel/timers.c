@@ -10,7 +10,7 @@
 #define NO_DESCRIPTOR (-1)
 
 static struct timer {
-    bool is_used;
+    bool is_used, has_expired;
     int fd, overruns;
     clockid_t clock;
     uint64_t due_ns, interval_ns; /* SIMK_NEVER, 0: none */
@@ -54,6 +54,7 @@ void simk_timers_expire(struct simk_call *c)
             const uint64_t count =
                 t->interval_ns != 0 ? 1u + (simk->now_ns - t->due_ns) / t->interval_ns : 1u;
             t->due_ns = t->interval_ns != 0 ? t->due_ns + count * t->interval_ns : SIMK_NEVER;
+            t->has_expired = true;
             if (t->fd != NO_DESCRIPTOR)
                 SYS(write, t->fd, &count, sizeof count);
             else if (t->event.how != SIGEV_NONE)
@@ -129,18 +130,17 @@ static void arm(struct timer *t, const struct itimerspec *wanted, bool is_absolu
 {
     const uint64_t repeat_ns = simk_after(&wanted->it_interval);
     uint64_t count;
-    if (t->fd != NO_DESCRIPTOR)
+    if (t->fd != NO_DESCRIPTOR && t->has_expired)
         (void)simk_attempt(
             &(struct simk_call){.number = SYS_read, .a = {{t->fd}, {.p = &count}, {sizeof count}}});
+    t->has_expired = false;
     t->interval_ns = repeat_ns != SIMK_NEVER ? repeat_ns - simk->now_ns : 0;
     t->due_ns = is_absolute ? simk_at(t->clock, &wanted->it_value) : simk_after(&wanted->it_value);
     if ((wanted->it_value.tv_sec == 0 && wanted->it_value.tv_nsec == 0) ||
         simk_is_cpu_clock(t->clock))
         t->due_ns = SIMK_NEVER;
-    if (t->due_ns < simk_next_timer_ns) {
+    if (t->due_ns < simk_next_timer_ns)
         simk_next_timer_ns = t->due_ns;
-        simk_interrupt(simk_thread()->process); /* this thread may end before it is due */
-    }
 }
 
 long simk_call_timer(struct simk_call *c)

@@ -4,12 +4,14 @@
 #undef _FORTIFY_SOURCE
 #undef _FILE_OFFSET_BITS
 #include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/timerfd.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -75,6 +77,27 @@ EXPORTED ssize_t pwrite64(int fd, const void *bytes, size_t len, off64_t offset)
 EXPORTED ssize_t send(int fd, const void *bytes, size_t len, int flags)
 {
     return ANSWER(sendto, fd, bytes, len, flags);
+}
+
+EXPORTED ssize_t sendmsg(int fd, const struct msghdr *message, int flags)
+{
+    return ANSWER(sendmsg, fd, message, flags);
+}
+
+EXPORTED int close(int fd)
+{
+    return (int)ANSWER(close, fd);
+}
+
+EXPORTED int timerfd_settime(int fd, int flags, const struct itimerspec *wanted,
+                             struct itimerspec *old)
+{
+    return (int)ANSWER(timerfd_settime, fd, flags, wanted, old);
+}
+
+EXPORTED int poll(struct pollfd *files, nfds_t count, int timeout_ms)
+{
+    return (int)ANSWER(poll, files, count, timeout_ms);
 }
 
 EXPORTED int epoll_wait(int fd, struct epoll_event *events, int count, int timeout_ms)

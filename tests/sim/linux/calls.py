@@ -328,6 +328,11 @@ class Timers(Case):
         os.timerfd_settime(fd, initial=0)
         self.assertEqual((os.timerfd_gettime(fd), select.select([fd], [], [], 0.03)[0]), ((0, 0), []))
 
+    def test_a_timer_outlives_the_thread_that_set_it(self):
+        self.addCleanup(os.close, fd := os.timerfd_create(time.CLOCK_MONOTONIC))
+        self.thread(lambda: (time.sleep(0.01), os.timerfd_settime(fd, initial=0.01)))
+        self.assertEqual(os.eventfd_read(fd), 1)
+
     def test_a_posix_timer_sends_its_signal(self):
         self.addCleanup(signal.pthread_sigmask, signal.SIG_SETMASK,
                         signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGALRM]))
