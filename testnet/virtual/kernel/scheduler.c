@@ -5,11 +5,11 @@
 #include <linux/futex.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
 
 #include "base/core/rng.h"
+#include "testnet/virtual/kernel/format.h"
 #include "testnet/virtual/kernel/raw.h"
 
 #define EVENTS_MAX 64
@@ -22,16 +22,17 @@ uint64_t simk_mix(uint64_t a, uint64_t b)
     return td_splitmix64(&state);
 }
 
-void simk_report(enum simk_news news)
+void simk_report(enum simk_upcall upcall)
 {
-    __atomic_store_n(&simk->news, news, __ATOMIC_RELEASE);
-    SYS(futex, &simk->news, FUTEX_WAKE, 1);
+    __atomic_store_n(&simk->upcall, upcall, __ATOMIC_RELEASE);
+    SYS(futex, &simk->upcall, FUTEX_WAKE, 1);
 }
 
 /* ---- turns */
 
 void simk_wake(uint32_t thread)
 {
+    TD_ASSERT(simk->threads[thread].process != 0);
     simk->threads[thread].woken = true;
     simk->waits[thread] = SIMK_RUNS;
     simk->due_ns[thread] = 0;
@@ -73,10 +74,10 @@ static void fire_alarms(void)
     }
 }
 
-static uint32_t stop_simulation(enum simk_news news, const char *why)
+static uint32_t stop_simulation(enum simk_upcall upcall, const char *why)
 {
-    (void)snprintf(simk->why, sizeof simk->why, "%s", why);
-    simk_report(news);
+    (void)simk_format(simk->why, sizeof simk->why, "%s", why);
+    simk_report(upcall);
     return SIMK_NO_THREAD;
 }
 
@@ -113,6 +114,7 @@ uint32_t simk_choose(void)
             return able[td_splitmix64(&simk->schedule) % count];
         if (next_ns == SIMK_NEVER)
             return stop_simulation(SIMK_HANGS, "every thread waits, and none has a timeout");
+        TD_ASSERT(next_ns > simk->now_ns);
         simk->now_ns = next_ns;
     }
     simk->now_ns = simk->settings.limit_ns;
@@ -124,6 +126,8 @@ void simk_hand_over(uint32_t thread)
     if (thread == SIMK_NO_THREAD)
         return;
     uint32_t *go = &simk->threads[thread].go;
+    TD_ASSERT(simk->threads[thread].process != 0);
+    TD_ASSERT(*go == 0);
     simk->turn = thread;
     __atomic_store_n(go, 1, __ATOMIC_RELEASE);
     SYS(futex, go, FUTEX_WAKE, 1);
@@ -157,6 +161,7 @@ uint32_t simk_thread_add(uint32_t process)
         if (t->process != 0)
             continue;
         memset(t, 0, offsetof(struct simk_thread, watches));
+        t->slot = i;
         t->process = process;
         simk->due_ns[i] = 0;
         if (i >= simk->thread_end)
@@ -185,7 +190,7 @@ uint32_t simk_process_find(int pid)
 
 /* ---- signals, and the end of a process */
 
-void simk_nudge(uint32_t process)
+void simk_interrupt(uint32_t process)
 {
     for (uint32_t i = 0; process != 0 && i < simk->thread_end; i++) {
         if (simk->threads[i].process != process)
@@ -211,7 +216,7 @@ static void deliver(uint32_t process, int number)
         SYS(tgkill, pid, pid, number);
     else
         SYS(kill, pid, number);
-    simk_nudge(process);
+    simk_interrupt(process);
 }
 
 static void kill_now(uint32_t process)
@@ -224,9 +229,13 @@ static void kill_now(uint32_t process)
 
 void simk_signal(uint32_t process, int number)
 {
+    struct simk_process *p = &simk->processes[process];
     /* A real stop would reach the threads at a moment of the kernel's choice. */
-    if (number == SIGSTOP || number == SIGTSTP || number == SIGCONT)
-        simk->processes[process].stopped = number != SIGCONT;
+    if (p->stopped ? number == SIGCONT : number == SIGSTOP || number == SIGTSTP) {
+        p->stopped = !p->stopped;
+        p->unreported = number;
+        simk_interrupt(simk_process_find(p->parent));
+    }
     if (number == SIGKILL)
         kill_now(process);
     else if (number != SIGSTOP && number != SIGTSTP)
@@ -255,9 +264,20 @@ static int reaper_of(int parent)
     return i != 0 ? simk->processes[i].pid : 1;
 }
 
+void simk_vfork_end(uint32_t process)
+{
+    for (uint32_t i = 0; i < simk->thread_end; i++) {
+        if (simk->threads[i].process != 0 && simk->threads[i].vfork_child == process) {
+            simk->threads[i].vfork_child = 0;
+            simk_wake(i);
+        }
+    }
+}
+
 void simk_process_remove(uint32_t process)
 {
     const int pid = simk->processes[process].pid, parent = simk->processes[process].parent;
+    TD_ASSERT(process != 0);
     const int new_parent = reaper_of(parent);
     for (uint32_t i = simk->thread_end; i-- > 0;)
         if (simk->threads[i].process == process)
@@ -265,17 +285,18 @@ void simk_process_remove(uint32_t process)
     simk->ended[(uint32_t)pid % SIMK_PROCESSES_MAX].pid = pid;
     simk->ended[(uint32_t)pid % SIMK_PROCESSES_MAX].last_call = simk->processes[process].last_call;
     simk->processes[process] = (struct simk_process){0};
+    simk_vfork_end(process);
     simk->root_has_ended |= pid == simk->root_pid;
     simk->may_be_ready = true; /* the kernel has closed its descriptors */
-    simk_nudge(simk_process_find(parent));
-    simk_nudge(simk_process_find(new_parent));
+    simk_interrupt(simk_process_find(parent));
+    simk_interrupt(simk_process_find(new_parent));
     for (uint32_t i = 1; i < SIMK_PROCESSES_MAX; i++) {
         struct simk_process *child = &simk->processes[i];
         if (child->pid == 0 || child->parent != pid)
             continue;
         child->parent = new_parent;
         if (child->death_signal == SIGKILL && child->pid == SYS(getpid, 0))
-            simk->threads[simk->turn].is_doomed = true;
+            simk->threads[simk->turn].kill_pending = true;
         else if (child->death_signal != 0)
             simk_signal(i, child->death_signal);
     }

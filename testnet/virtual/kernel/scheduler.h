@@ -2,6 +2,7 @@
  * preloaded library both have this code, and call it only while they have the turn. */
 #pragma once
 
+#include "base/core/assert.h"
 #include "testnet/virtual/kernel/state.h"
 
 #define SIMK_NO_THREAD UINT32_MAX
@@ -15,7 +16,7 @@ static inline uint64_t simk_signal_bit(int number)
 uint64_t simk_mix(uint64_t a, uint64_t b);
 
 /* Gives the turn to the supervisor.  The caller must not touch the state afterwards. */
-void simk_report(enum simk_news news);
+void simk_report(enum simk_upcall upcall);
 
 /* Picks the next thread by the seed.  If none can run, time jumps to the first deadline.  Returns
  * SIMK_NO_THREAD after reporting that the run cannot go on. */
@@ -35,10 +36,12 @@ void simk_thread_remove(uint32_t thread);
 uint32_t simk_process_find(int pid);
 
 /* Makes the threads of a process look for pending signals. */
-void simk_nudge(uint32_t process);
+void simk_interrupt(uint32_t process);
 /* Sends a signal to a process.  After SIGKILL, which must be for another process, that is gone. */
 void simk_signal(uint32_t process, int number);
 /* Returns whether the process has ended, waiting for that in real time if `waits`. */
 bool simk_has_ended(int pid, bool waits);
+/* Lets the thread go on that has lent its memory to this process, if one has. */
+void simk_vfork_end(uint32_t process);
 /* Forgets a process that has ended, and tells its parent and children. */
 void simk_process_remove(uint32_t process);

@@ -4,12 +4,14 @@
 #undef _FORTIFY_SOURCE
 #undef _FILE_OFFSET_BITS
 #include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/timerfd.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -17,14 +19,7 @@
 
 #define EXPORTED __attribute__((visibility("default")))
 #define LOCK_YIELD_ONE_IN 200u
-#define NO_CALL (-1)
 #define ERRNO_MAX 4095
-
-static void unblock_signals(const struct simk_call *c)
-{
-    if (c->has_mask)
-        SYS(rt_sigprocmask, SIG_SETMASK, &c->mask, 0, sizeof c->mask);
-}
 
 static long answer(long number, long a, long b, long c, long d, long e, long f)
 {
@@ -32,7 +27,7 @@ static long answer(long number, long a, long b, long c, long d, long e, long f)
     do {
         struct simk_call call = {.number = number, .a = {{a}, {b}, {c}, {d}, {e}, {f}}};
         result = simk != NULL ? simk_answer(&call) : simk_call_quiet(&call);
-        unblock_signals(&call);
+        simk_unblock_signals(&call);
     } while (result == SIMK_RESTART);
     if (result >= 0 || result < -ERRNO_MAX)
         return result;
@@ -84,6 +79,27 @@ EXPORTED ssize_t send(int fd, const void *bytes, size_t len, int flags)
     return ANSWER(sendto, fd, bytes, len, flags);
 }
 
+EXPORTED ssize_t sendmsg(int fd, const struct msghdr *message, int flags)
+{
+    return ANSWER(sendmsg, fd, message, flags);
+}
+
+EXPORTED int close(int fd)
+{
+    return (int)ANSWER(close, fd);
+}
+
+EXPORTED int timerfd_settime(int fd, int flags, const struct itimerspec *wanted,
+                             struct itimerspec *old)
+{
+    return (int)ANSWER(timerfd_settime, fd, flags, wanted, old);
+}
+
+EXPORTED int poll(struct pollfd *files, nfds_t count, int timeout_ms)
+{
+    return (int)ANSWER(poll, files, count, timeout_ms);
+}
+
 EXPORTED int epoll_wait(int fd, struct epoll_event *events, int count, int timeout_ms)
 {
     return (int)ANSWER(epoll_wait, fd, events, count, timeout_ms);
@@ -117,9 +133,7 @@ EXPORTED int ioctl(int fd, unsigned long request, ...)
 EXPORTED int pthread_mutex_lock(pthread_mutex_t *mutex)
 {
     static const struct timespec NEVER = {.tv_sec = INT64_MAX};
-    struct simk_call call = {.number = NO_CALL};
     if (simk != NULL)
-        simk_maybe_yield(&call, LOCK_YIELD_ONE_IN);
-    unblock_signals(&call);
+        simk_preempt(LOCK_YIELD_ONE_IN);
     return pthread_mutex_timedlock(mutex, &NEVER);
 }

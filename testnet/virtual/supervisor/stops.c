@@ -15,11 +15,14 @@
 
 #define BACKTRACE_S 5
 
-static const char *const WAITS[] = {
-    [SIMK_RUNS] = "its turn",         [SIMK_ON_FUTEX] = "a lock or condition",
-    [SIMK_ON_FILES] = "a descriptor", [SIMK_ON_CHILD] = "a child",
-    [SIMK_ON_LOCK] = "a file's lock", [SIMK_SLEEPS] = "a signal or timer",
-    [SIMK_STALLS] = "its turn"};
+static const char *const WAITS[] = {[SIMK_RUNS] = "its turn",
+                                    [SIMK_ON_FUTEX] = "a lock or condition",
+                                    [SIMK_ON_FILES] = "a descriptor",
+                                    [SIMK_ON_CHILD] = "a child",
+                                    [SIMK_ON_LOCK] = "a file's lock",
+                                    [SIMK_SLEEPS] = "a signal or timer",
+                                    [SIMK_ON_FIFO] = "a named pipe's other end",
+                                    [SIMK_STALLS] = "its turn"};
 
 static const struct simk_thread *thread_with_turn(void)
 {
@@ -58,15 +61,15 @@ static void print_waits(uint32_t process)
     fputc('\n', stderr);
 }
 
-int simv_report_stop(enum simk_news news)
+int simv_report_stop(enum simk_upcall upcall)
 {
     (void)simv_fail(0, "%s", simk->why);
-    if (news == SIMK_UNAVAILABLE)
+    if (upcall == SIMK_UNAVAILABLE)
         return NODE_EXIT_UNAVAILABLE;
-    if (news == SIMK_UNSUPPORTED) {
+    if (upcall == SIMK_UNSUPPORTED || upcall == SIMK_BUG) {
         print_place();
         print_backtrace();
-        return NODE_EXIT_UNSIMULATED;
+        return upcall == SIMK_BUG ? NODE_EXIT_INTERNAL : NODE_EXIT_UNSIMULATED;
     }
     for (uint32_t i = 1; i < SIMK_PROCESSES_MAX; i++)
         if (simk->processes[i].pid != 0)
@@ -90,8 +93,8 @@ int simv_report_spin(uint64_t cpu_ns)
 
 int simv_report_block(void)
 {
-    (void)simv_fail(
-        0, "a thread waits in the kernel, as on opening a named pipe, which is not simulated");
+    (void)simv_fail(0, "a thread waits in the kernel, as on opening a named pipe of the host, "
+                       "which is not simulated");
     print_place();
     simk->failure_call = simk->calls;
     return NODE_EXIT_UNSIMULATED;

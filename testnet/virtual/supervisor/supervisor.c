@@ -16,6 +16,7 @@
 
 #include "base/host/file.h"
 #include "common/exit_codes.h"
+#include "testnet/virtual/kernel/executable.h"
 #include "testnet/virtual/kernel/raw.h"
 #include "testnet/virtual/supervisor/supervisor_internal.h"
 
@@ -58,8 +59,9 @@ static _Noreturn void become_program(const struct simv_options *o)
         prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
         dup2(open("/dev/null", O_RDONLY), STDIN_FILENO) >= 0 && simv_output_attach() &&
         SYS(close_range, 3, SIMK_READY_FD - 1, 0) == 0 &&
-        SYS(close_range, SIMK_STATE_FD + 1, ~0u, 0) == 0)
-        errno = (int)-SYS(execve, o->program, o->argv, variables);
+        SYS(close_range, SIMK_STATE_FD + 1, ~0u, 0) == 0 &&
+        simk_executable_problem(simk->static_program, o->program) == NULL)
+        errno = (int)-simk_execute(o->program, o->argv, variables);
     _exit(simv_fail(127, "cannot run %s: %s", o->program, strerror(errno)));
 }
 
@@ -121,11 +123,12 @@ static void end_process(void)
     simk_process_remove(process);
 }
 
-/* ---- news */
+/* ---- upcall */
 
-static int serve(struct supervisor *s, enum simk_news news)
+static int serve(struct supervisor *s, enum simk_upcall upcall)
 {
-    switch (news) {
+    const uint64_t calls = simk->calls, now_ns = simk->now_ns;
+    switch (upcall) {
     case SIMK_THREAD_ENDS:
         end_thread();
         break;
@@ -147,12 +150,16 @@ static int serve(struct supervisor *s, enum simk_news news)
     case SIMK_UNAVAILABLE:
     case SIMK_UNSUPPORTED:
     case SIMK_HANGS:
-        return simv_report_stop(news);
-    case SIMK_NO_NEWS:
+    case SIMK_BUG:
+        return simv_report_stop(upcall);
+    case SIMK_NO_UPCALL:
     case SIMK_ROOT_KILLED:
         break;
     }
     const int code = reap(s);
+    /* No thread has run meanwhile, and the real time that this took does not count. */
+    TD_ASSERT(simk->calls == calls);
+    TD_ASSERT(simk->now_ns == now_ns);
     if (code == RUNNING)
         simk_hand_over(simk_choose());
     return code;
@@ -176,7 +183,7 @@ static int watch(struct supervisor *s)
     const int pid = state->processes[process].pid, tid = state->threads[turn].tid;
     const uint64_t calls = state->calls, cpu_ns = cpu_ns_of(pid);
     /* A crash ends a process without a word. */
-    if (pid != 0 && simk_has_ended(pid, false) && state->news == SIMK_NO_NEWS &&
+    if (pid != 0 && simk_has_ended(pid, false) && state->upcall == SIMK_NO_UPCALL &&
         state->turn == turn && state->threads[turn].process == process &&
         state->processes[process].pid == pid)
         return serve(s, SIMK_PROCESS_ENDS);
@@ -211,6 +218,7 @@ static int finish(struct supervisor *s, int code)
     simv_output_copy();
     if (s->debugger > 0) /* the person at gdb decides when it is over */
         (void)waitpid(s->debugger, NULL, 0);
+    TD_ASSERT(getpid() == 1); /* anywhere else, this would kill all of the user's processes */
     (void)kill(-1, SIGKILL);
     while (wait(NULL) > 0)
         continue;
@@ -236,11 +244,12 @@ int simv_supervise(const struct simv_options *options, struct simv_shared *share
     struct supervisor s = {.options = options, .shared = shared};
     int code = start(options);
     while (code == RUNNING) {
-        SYS(futex, &simk->news, FUTEX_WAIT, SIMK_NO_NEWS, &(struct timespec){.tv_nsec = POLL_NS});
-        const enum simk_news news =
-            __atomic_exchange_n(&simk->news, SIMK_NO_NEWS, __ATOMIC_ACQUIRE);
+        SYS(futex, &simk->upcall, FUTEX_WAIT, SIMK_NO_UPCALL,
+            &(struct timespec){.tv_nsec = POLL_NS});
+        const enum simk_upcall upcall =
+            __atomic_exchange_n(&simk->upcall, SIMK_NO_UPCALL, __ATOMIC_ACQUIRE);
         simv_output_copy();
-        code = news != SIMK_NO_NEWS ? serve(&s, news) : watch(&s);
+        code = upcall != SIMK_NO_UPCALL ? serve(&s, upcall) : watch(&s);
     }
     return finish(&s, code);
 }
