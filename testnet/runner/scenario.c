@@ -552,6 +552,7 @@ static void put_fault(struct parse *p, const struct node_toml_table *t,
         *one = *f;
         one->at_ms += i * every;
         one->again_ms = recurs ? every : 0;
+        s->has_recurring |= recurs;
         int64_t end = one->at_ms + one->for_ms;
         s->end_ms = end > s->end_ms ? end : s->end_ms;
     }

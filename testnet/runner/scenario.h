@@ -209,6 +209,7 @@ struct scenario_expect {
 struct scenario {
     uint32_t nodes, followers, spares;
     bool l1, deposits, restarts, has_interval;
+    bool has_recurring; /* faults; then time under a fault counts towards no timeout */
     bool is_open_ended; /* the timeline ends when nothing is left to wait for, or at end_ms */
     char l1_node[TESTNET_URL_BYTES],
         prover_mode[8];               /* as for `tandem testnet up`; "": its default */

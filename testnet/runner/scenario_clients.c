@@ -91,7 +91,9 @@ int scenario_clients_fault(struct scenario_run *r, uint32_t fault, bool begins)
                                                    : scenario_activity_name(f->client));
     else
         scenario_clients_look(r);
-    /* One that has not started yet has no machine. */
+    /* One that has not started yet has no machine, and one that is over would not start again. */
+    if (begins && f->victim == SCENARIO_COMMAND && r->commands[f->client].over)
+        return NODE_EXIT_OK;
     for (uint32_t k = 0; k < SCENARIO_USERS_MAX && f->fault.kind == TESTNET_FAULT_POWER; k++)
         if (is_target(r, f, k) &&
             request(&unused, begins ? SIMK_BEGIN : SIMK_END, r, fault, k) != 0 && errno != ENOENT)

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <libgen.h>
+#include <regex.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -155,6 +156,27 @@ static pid_t spawn(const struct scenario_run *r, const struct scenario_command *
     return keeper;
 }
 
+/* Node.js and test runners end every failure with the same lines, and name the error further up. */
+static void find_error(struct scenario_command_state *st, const char *log)
+{
+    char *line = NULL;
+    size_t room;
+    regex_t named;
+    const int compiled = regcomp(&named, "^(E|[[:space:]])*[[:alnum:]_.]*(Error|Exception)([ :]|$)",
+                                 REG_EXTENDED | REG_NEWLINE | REG_NOSUB);
+    TD_ASSERT(compiled == 0);
+    FILE *f = fopen(log, "re");
+    while (f != NULL && getline(&line, &room, f) > 0) {
+        const bool is_new_run = strncmp(line, "--- run ", strlen("--- run ")) == 0;
+        if (is_new_run || regexec(&named, line, 0, NULL, 0) == 0)
+            (void)snprintf(st->error, sizeof st->error, "%s", is_new_run ? "" : line);
+    }
+    if (f != NULL)
+        (void)fclose(f);
+    regfree(&named);
+    free(line);
+}
+
 /* Only the first failure is shown, since a repeated command may fail for as long as a fault lasts.
  */
 static void count_run(struct scenario_run *r, uint32_t i, int code)
@@ -175,6 +197,7 @@ static void count_run(struct scenario_run *r, uint32_t i, int code)
     TD_ASSERT(output != NULL);
     testnet_tail(output, log, TAIL_LINES, "");
     (void)fclose(output);
+    find_error(st, log);
 }
 
 static void start_run(struct scenario_run *r, uint32_t i)
@@ -187,6 +210,8 @@ static void start_run(struct scenario_run *r, uint32_t i)
     st->stop = SCENARIO_NOT_STOPPED;
     if (st->started == 0)
         st->begun_ms = scenario_is_gated(&c->gate) ? st->started_ms : c->at_ms;
+    st->first_try_ms = was_killed ? st->first_try_ms : st->started_ms;
+    st->troubled_ms = r->troubled_ms;
     st->started += !was_killed;
     if (st->started == 1 || was_killed)
         scenario_say(r, "command %s%s\n", c->name, was_killed ? " starts again" : "");
@@ -210,7 +235,9 @@ static void watch_run(struct scenario_run *r, uint32_t i, bool closed)
 {
     const struct scenario_command *c = &r->s.commands[i];
     struct scenario_command_state *st = &r->commands[i];
-    const bool late = c->timeout_ms > 0 && scenario_now_ms(r) >= st->started_ms + c->timeout_ms;
+    const int64_t grace_ms = r->s.has_recurring ? r->troubled_ms - st->troubled_ms : 0;
+    const bool late =
+        c->timeout_ms > 0 && scenario_now_ms(r) >= st->started_ms + c->timeout_ms + grace_ms;
     int status;
     if (waitpid(st->keeper, &status, WNOHANG) == st->keeper) {
         scenario_clients_look(r); /* a power cut may be the cause */

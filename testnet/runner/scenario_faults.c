@@ -10,6 +10,9 @@
 #include "testnet/network/process.h"
 #include "testnet/runner/scenario_run.h"
 
+/* A run that has lasted so long gets no new faults, so that it can finish. */
+#define PATIENCE_MS 300000
+
 static struct testnet *network_of(struct scenario_run *r, const struct scenario_fault *f)
 {
     return f->hits_second ? &r->second->net : &r->net;
@@ -232,16 +235,19 @@ static int end_fault(struct scenario_run *r, uint32_t i)
     return code;
 }
 
-/* A command has the second half of its timeout without new faults, so that it can finish. */
-static bool do_faults_recur(const struct scenario_run *r, int64_t now)
+bool scenario_faults_recur(const struct scenario_run *r)
 {
-    for (uint32_t i = 0; i < r->s.command_count; i++) {
-        const struct scenario_command *c = &r->s.commands[i];
-        if (scenario_is_client(c) && !r->commands[i].over &&
-            (c->timeout_ms == 0 || now < c->at_ms + c->timeout_ms / 2))
-            return true;
+    bool runs = false;
+    for (uint32_t i = 0; i < r->s.command_count && r->s.has_recurring; i++) {
+        const struct scenario_command_state *st = &r->commands[i];
+        if (!scenario_is_client(&r->s.commands[i]) || st->over)
+            continue;
+        if (r->s.commands[i].timeout_ms > 0 && st->started > 0 &&
+            scenario_now_ms(r) >= st->first_try_ms + PATIENCE_MS)
+            return false;
+        runs = true;
     }
-    return false;
+    return runs;
 }
 
 static bool one_of_events_lasts(const struct scenario_run *r)
@@ -256,6 +262,8 @@ int scenario_faults_step(struct scenario_run *r, bool all)
 {
     int code = NODE_EXIT_OK;
     const int64_t now = scenario_now_ms(r);
+    r->troubled_ms += r->active > 0 ? now - r->stepped_ms : 0;
+    r->stepped_ms = now;
     scenario_clients_look(r);
     for (uint32_t i = 0; i < r->s.fault_count && code == NODE_EXIT_OK; i++) {
         const struct scenario_fault *f = &r->s.faults[i];
@@ -272,7 +280,7 @@ int scenario_faults_step(struct scenario_run *r, bool all)
         const struct scenario_fault *f = &r->s.faults[i];
         const struct scenario_fault_state *st = &r->faults[i];
         const bool recurs = st->state == SCENARIO_OVER && f->again_ms > 0 &&
-                            now >= st->begun_ms + f->again_ms && do_faults_recur(r, now);
+                            now >= st->begun_ms + f->again_ms && scenario_faults_recur(r);
         r->over -= recurs;
         if (recurs || (st->state == SCENARIO_WAITS && now >= f->at_ms &&
                        scenario_is_open(r, &f->gate) && !(f->waits && one_of_events_lasts(r))))

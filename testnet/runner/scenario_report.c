@@ -80,7 +80,7 @@ static void add_failed_command(json_t *result, const struct scenario_run *r)
     while (r->commands[i].failures == 0 || r->s.commands[i].may_fail)
         i++;
     const struct scenario_command_state *st = &r->commands[i];
-    last_words(words, st->output);
+    last_words(words, st->error[0] != '\0' ? st->error : st->output);
     (void)json_object_update_new(
         result, json_pack("{s:s,s:b,s:o,s:o}", "command", r->s.commands[i].name, "timedOut",
                           st->has_timed_out, "output", testnet_result_string(st->output), "cause",

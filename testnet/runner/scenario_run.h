@@ -62,13 +62,17 @@ struct scenario_command_state {
     /* Why the newest run was stopped.  One whose time was over neither passed nor failed, and one
      * that a fault has killed begins again. */
     enum { SCENARIO_NOT_STOPPED, SCENARIO_TIMED_OUT, SCENARIO_CLOSED, SCENARIO_KILLED } stop;
-    int64_t begun_ms;                 /* of the first run, or its `at` */
-    int64_t started_ms;               /* of the newest run */
+    int64_t begun_ms;   /* of the first run, or its `at` */
+    int64_t started_ms; /* of the newest run */
+    int64_t first_try_ms,
+        troubled_ms; /* of that run, before any kill; and the run's own at its start */
     uint32_t started, runs, failures; /* runs: those that passed or failed */
     int exit_code;                    /* of the first failure, else 0; -1 before any run's end */
     bool over, has_timed_out;         /* in its first failure */
     int64_t over_ms;
-    char output[SCENARIO_OUTPUT_BYTES]; /* the last lines of its first failure */
+    /* Of its first failure: the last lines, and the last before them that begins with an error's
+     * name. */
+    char output[SCENARIO_OUTPUT_BYTES], error[SCENARIO_OUTPUT_BYTES / 8u];
 };
 
 struct scenario_expect_state {
@@ -161,8 +165,9 @@ struct scenario_run {
     struct scenario_fault_state faults[SCENARIO_FAULTS_MAX];
     struct scenario_command_state commands[SCENARIO_COMMANDS_MAX];
     struct scenario_expect_state expects[SCENARIO_EXPECTS_MAX];
-    bool timeline_over;    /* so background commands end */
-    uint32_t active, over; /* faults */
+    bool timeline_over;              /* so background commands end */
+    int64_t troubled_ms, stepped_ms; /* how long faults were active, up to then */
+    uint32_t active, over;           /* faults */
     /* Nodes that were Byzantine at any time.  What they say proves nothing: their chains are not
      * compared, their heights do not count, and proofs against them are as they should be.  All
      * others are always held to every check. */
@@ -216,6 +221,8 @@ uint32_t scenario_draw(struct scenario_run *r, uint32_t bound);
 /* ---- scenario_faults.c */
 /* Begins and ends what is due, or with `all` ends whatever is active.  Returns an exit code. */
 int scenario_faults_step(struct scenario_run *r, bool all);
+/* Returns whether faults that recur may still come again. */
+bool scenario_faults_recur(const struct scenario_run *r);
 /* Notes, and says, where the simulator has let a fault strike. */
 void scenario_note_strike(struct scenario_run *r, uint32_t fault, const struct simk_fault *told);
 

@@ -382,8 +382,9 @@ void scenario_expect(struct scenario_run *r, bool end)
     for (uint32_t i = 0; i < r->s.expect_count; i++) {
         const struct scenario_expect *e = &r->s.expects[i];
         struct scenario_expect_state *st = &r->expects[i];
-        bool early = (e->healed ? r->over < r->s.fault_count : now < e->at_ms) ||
-                     (!st->begun && !scenario_is_open(r, &e->gate));
+        bool early =
+            (e->healed ? r->over < r->s.fault_count || scenario_faults_recur(r) : now < e->at_ms) ||
+            (!st->begun && !scenario_is_open(r, &e->gate));
         if (st->done || (early && !end))
             continue;
         if (!st->begun && scenario_is_open(r, &e->gate))

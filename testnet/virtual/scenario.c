@@ -1,8 +1,10 @@
 /* `tandem testnet run --virtual`: the same command once more, inside the simulator.  What runs
  * there does not depend on the file's path, nor on what is to be kept. */
-#define _POSIX_C_SOURCE 200809L
+#define _XOPEN_SOURCE 700
 #include <errno.h>
 #include <inttypes.h>
+#include <libgen.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -77,9 +79,22 @@ static int collect(void *ctx, const char *disk, int code, const struct simv_resu
     return code != NODE_EXIT_OK ? code : kept;
 }
 
+/* Returns the swarm's folder if the file is one of its seeds, or NULL. */
+static const char *swarm_of(char out[NODE_PATH_BYTES], const struct scenario_run *r)
+{
+    char file[NODE_PATH_BYTES], mark[NODE_PATH_BYTES];
+    if (realpath(r->file, file) == NULL)
+        return NULL;
+    const size_t len = (size_t)snprintf(out, NODE_PATH_BYTES, "%s", dirname(dirname(file)));
+    (void)snprintf(mark, sizeof mark, "%.4000s/" TESTNET_SWARM_MARK, out);
+    const bool has_commands =
+        strncmp(r->folder, out, len) == 0 && strchr("/", r->folder[len]) != NULL;
+    return access(mark, F_OK) == 0 && !has_commands ? out : NULL;
+}
+
 int scenario_simulate(struct scenario_run *r, struct td_bytes text)
 {
-    char program[NODE_PATH_BYTES], seed[24];
+    char program[NODE_PATH_BYTES], swarm[NODE_PATH_BYTES], seed[24];
     char *argv[] = {program,
                     "testnet",
                     "run",
@@ -102,6 +117,7 @@ int scenario_simulate(struct scenario_run *r, struct td_bytes text)
         .argv = argv,
         /* The folder's name is an input of the run, so a copy elsewhere replays only without it. */
         .folder = scenario_needs_folder(&r->s) ? r->folder : "/",
+        .hidden = scenario_needs_folder(&r->s) ? swarm_of(swarm, r) : NULL,
         .input = text,
         .before = (const char *[]){"testnet", "run", r->cli.words[0], "--virtual", NULL},
         .behind = (const char *[]){argv[10], r->l1_node, NULL},

@@ -305,6 +305,7 @@ int testnet_virtual_run(struct testnet_virtual *v)
                                        .argv = v->argv,
                                        .variables = r->variables.argv,
                                        .folder = v->folder,
+                                       .hidden = v->hidden,
                                        .input = v->input,
                                        .trace = -1,
                                        .collect = v->collect,

@@ -8,6 +8,10 @@
 /* Where a scenario has its network in the simulator. */
 #define TESTNET_VIRTUAL_NETWORK SIMK_DISK "/net"
 
+/* Marks the folder of a swarm's seeds.  That changes while they run, and may lie in a project whose
+ * test runner looks through all folders.  So it looks empty to the scenarios in it. */
+#define TESTNET_SWARM_MARK ".swarm"
+
 /* As typed; NULL where left out. */
 struct testnet_virtual_flags {
     const char *limit, *spin_limit, *cores, *stall, *copy, *env;
@@ -45,8 +49,8 @@ struct testnet_virtual {
     FILE *err;
     struct testnet_virtual_flags flags;
     uint64_t seed;
-    char *const *argv;  /* argv[0] is looked for in PATH, and then beside this program */
-    const char *folder; /* these two as in struct simv_options */
+    char *const *argv;           /* argv[0] is looked for in PATH, and then beside this program */
+    const char *folder, *hidden; /* these three as in struct simv_options */
     struct td_bytes input;
     /* The command that repeats the run, without the flags above and the seed: words before them,
      * and words behind them.  Each list ends with NULL. */

@@ -107,10 +107,16 @@ class Crashes(Scenario):
         self.assertEqual((runs, self.log("job").count("running\n")), ([1, 1, 2], 3))
         self.assertLess(loose, 18)
 
-    def test_a_fault_recurs_while_a_command_runs_and_for_half_of_its_timeout(self):
-        again = fault("clock", nodes="n0", skew="+1s", for_="1s", every="4s")
-        self.assertEqual(self.play(ONE + command("job", "sleep 14") + again).stdout.count("clock n0"), 4)
-        self.assertEqual(self.play(ONE + command("job", "sleep 14", timeout="15s") + again).stdout.count("clock n0"), 2)
+    def test_a_fault_recurs_while_a_command_runs_and_its_time_counts_towards_no_timeout(self):
+        again = fault("clock", nodes="n0", skew="+1s", for_="2s", every="4s")
+        healed = table("expect", metric="command_runs", command="job", op="==", value=1, at="healed", within="1s")
+        said = self.play('[network]\nprover = "mock"\nprofile = "single"\n' + command("job", "sleep 15", timeout="10s")
+                         + again + healed).stdout
+        self.assertEqual(said.count("clock n0"), 4)
+
+    def test_a_command_that_is_over_loses_no_power(self):
+        self.play(ONE + command("job", "echo >$HOME/token") + fault("power", command="job", at="2s", for_="1s"))
+        self.assertEqual(self.struck(), {"power of a command": False})
 
     def test_a_deposit_whose_command_is_killed_or_loses_its_power_arrives_once(self):
         self.play('[network]\nprover = "mock"\nprofile = "single"\n' + table("user", does="deposit", for_="20s", every="1s")
@@ -127,6 +133,14 @@ class Report(Scenario):
         suite = xml.etree.ElementTree.parse(self.dir / "out.xml").getroot()
         skipped = {case.get("name") for case in suite if case.find("skipped") is not None}
         self.assertEqual(skipped, {"state roots", "line 14: command_lines of job with `goodbye` > 0"})
+
+    def test_two_errors_that_end_in_the_same_line_have_two_causes(self):
+        def cause(script):
+            self.play(ONE + command("job", f"node -e '{script}'"), code=1)
+            return json.loads((self.dir / "report.json").read_text())["results"][-1]["cause"]
+        first, again = (cause(f"assert.equal({count}, 1)") for count in (2, 3))
+        self.assertEqual(first, again)
+        self.assertNotEqual(first, cause('throw new Error("HTTP 504")'))
 
     def test_any_output_of_a_failure_is_valid_xml(self):
         self.play(ONE + command("job", r"printf '\033[31m<\377>&\n'; exit 3"), "--junit", self.dir / "out.xml", code=1,
@@ -165,8 +179,8 @@ class Mistakes(Scenario):
                            (f"[network]\nnodes = 2\n{job}", "nodes: expected 4 to 10"),
                            ("# empty\n", "has no [[command]]"), ("[[command]\n", "team.toml:1:")):
             self.assertIn(said, self.swarm(text).stderr)
-        self.assertIn("does not fit the mode single",
-                      self.swarm(command("job", "true", node="n3"), "--modes", "single").stderr)
+        for text in command("job", "true", node="n3"), table("user", does="pay-encrypted", for_="1s"):
+            self.assertIn("in the mode single: team.toml:", self.swarm(text, "--modes", "plain,single").stderr)
 
 
 class Shrinker(Scenario):
@@ -183,6 +197,12 @@ class Shrinker(Scenario):
         self.assertEqual({one["name"]: one.get("times") for one in left["command"]},
                          {"prepare": None, "idle": None, "client": 1, "audit": None})
         self.assertEqual([(one["kind"], one["times"]) for one in left["fault"]], [("kill", 1)])
+
+    def test_an_expectation_keeps_the_fault_that_it_is_about(self):
+        self.play(ONE + fault("kill", nodes="n0", for_="1s") + table("expect", metric="exit_code", op="==", value=0),
+                  code=1)
+        run(TANDEM, "sim", "shrink", self.file, code=1)
+        self.assertEqual((self.dir / "shrunk.toml").read_text(), self.file.read_text())
 
 
 if __name__ == "__main__":

@@ -46,7 +46,8 @@ class Rehearsal(Swarm):
 
 class Summary(Swarm):
     def test_a_seed_that_crashes_ends_no_other_and_what_held_in_none_fails(self):
-        crash = command("job", "[ $SCENARIO_SEED != 2 ] || pkill -SEGV -of 'testnet run'")
+        """Its command looks through all folders, as test runners do."""
+        crash = command("job", "ls -R; [ $SCENARIO_SEED != 2 ] || pkill -SEGV -of 'testnet run'")
         never = table("expect", metric="running", op=">", value=9, sometimes=True)
         self.swarm(crash + never, "--seed", 2, "--swarm", 2, "--faults", 1, "--modes",
                    "single", "--no-shrink", "--junit", "out.xml", "--corpus", "corpus", code=1)

@@ -32,7 +32,6 @@ Test(swarm, reads_all_that_it_writes)
         struct hunt_recipe recipe = usual(seed);
         recipe.faults = SIZES[seed % 4][0];
         recipe.seconds = SIZES[seed % 4][1];
-        recipe.team_seconds = seed % 8 < 4 ? 0 : 20;
         recipe.seed = hunt_vary(&recipe, (int64_t)seed * 1000, (uint32_t)seed % 9, seed);
         expand(&recipe);
     }
@@ -109,7 +108,7 @@ Test(swarm, searches_where_few_seeds_have_been)
         json_t *report =
             json_pack("{s:{s:{s:i}}}", "reached", seed == 7 ? "rare" : "common", "ms", 40'000);
         cr_expect_eq(hunt_search_next(&search, &swarm.recipe, seed), seed);
-        cr_assert_eq(hunt_search_add(&search, seed, report), 0);
+        hunt_search_add(&search, seed, report);
         json_decref(report);
     }
     cr_expect_eq(json_object_size(search.corpus), 2);

@@ -138,6 +138,13 @@ static int mount_copy(const char *folder)
                : simv_fail(NODE_EXIT_IO, "--copy: %s cannot be copied", folder);
 }
 
+static bool hide(const char *folder)
+{
+    char inside[sizeof SIMV_ROOT + SIMK_PATH_BYTES];
+    (void)snprintf(inside, sizeof inside, SIMV_ROOT "%s", folder);
+    return bind_mount(STAND_INS "/empty", inside) && make_read_only(inside, false);
+}
+
 int simv_mount_root(const struct simv_options *options)
 {
     struct simk_settings *s = &simk->settings;
@@ -149,7 +156,8 @@ int simv_mount_root(const struct simv_options *options)
         !mount_new("proc", SIMV_ROOT "/proc", NULL, &s->proc_device) ||
         !mount_new("tmpfs", SIMV_DISK, DISK_OPTIONS, &s->disk_device) ||
         !describe_machine(options->cores) || !close_proc() || !show_host() ||
-        !populate_disk(options) || !make_read_only(SIMV_ROOT, false))
+        !populate_disk(options) || (options->hidden != NULL && !hide(options->hidden)) ||
+        !make_read_only(SIMV_ROOT, false))
         return simv_fail(
             NODE_EXIT_UNAVAILABLE, "cannot mount the simulated file system: %s\n%s",
             strerror(errno),

@@ -34,6 +34,7 @@ struct simv_options {
     char *const *argv;
     char *const *variables; /* NAME=VALUE, and then NULL */
     const char *copy;       /* an absolute folder whose place a writable copy takes; or NULL */
+    const char *hidden;     /* an absolute folder that is to look empty; or NULL */
     const char *folder;     /* the absolute one in which the program starts; NULL: the caller's */
     struct td_bytes input;  /* the content of SIMV_INPUT, unless it is empty */
     int trace;              /* a descriptor for the list of calls; or -1 */

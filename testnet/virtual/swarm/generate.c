@@ -92,14 +92,37 @@ static void choose_validators(struct generator *g)
         g->stakes[0] = 2;
 }
 
+/* Returns the nodes that the team asks, or all if it has liars of its own. */
+static uint32_t trusted_by(const struct hunt_team *team)
+{
+    const struct scenario *s = team != NULL ? team->parsed : NULL;
+    uint64_t set = 0;
+    for (uint32_t i = 0; s != NULL && i < s->command_count; i++)
+        set |= s->commands[i].line <= team->lines ? 1u << s->commands[i].node : 0;
+    for (uint32_t i = 0; s != NULL && i < s->user_count; i++)
+        set |= s->users[i].line <= team->lines ? s->users[i].nodes : 0;
+    for (uint32_t i = 0; s != NULL && i < s->fault_count; i++)
+        set |= s->faults[i].fault.kind == TESTNET_FAULT_BYZ ? UINT32_MAX : 0;
+    /* A user's default is all nodes, of a network that may be larger than the one it was read in.
+     */
+    return s != NULL && set == (1u << (s->nodes + s->spares + s->followers)) - 1u ? UINT32_MAX
+                                                                                  : (uint32_t)set;
+}
+
+static bool acts(const struct hunt_team *team)
+{
+    const struct scenario *s = team != NULL ? team->parsed : NULL;
+    bool does = s != NULL && s->fault_count > 0 && s->faults[0].line <= team->lines;
+    for (uint32_t i = 0; s != NULL && i < s->command_count; i++)
+        does |= s->commands[i].phase == SCENARIO_TIMELINE;
+    return does;
+}
+
 /* Users and commands ask n0 by default, and a signer or another release cannot be made to lie. */
 static void choose_liars(struct generator *g, bool has_signer)
 {
-    const struct hunt_team *team = g->recipe->team;
-    uint32_t rest = ((1u << g->validators) - 2u) & ~g->old_nodes & ~((uint32_t)has_signer << 3);
-    for (uint32_t i = 0; team != NULL && team->parsed != NULL && i < team->parsed->command_count;
-         i++)
-        rest &= ~(1u << team->parsed->commands[i].node);
+    uint32_t rest = ((1u << g->validators) - 2u) & ~g->old_nodes & ~((uint32_t)has_signer << 3) &
+                    ~trusted_by(g->recipe->team);
     if (g->recipe->faults == 0 || rest == 0)
         return;
     if (g->validators > VALIDATORS && g->epoch != 0 && below(g, 2) == 0)
@@ -187,7 +210,9 @@ static void write_network(struct generator *g)
     if (mode == HUNT_ACTIVATION && g->recipe->old[0] != '\0')
         g->old_nodes = 1u << 3;
     const bool has_signer =
-        mode == HUNT_STANDBY || (mode != HUNT_SINGLE && g->old_nodes == 0 && below(g, 2) == 0);
+        mode == HUNT_STANDBY ||
+        (mode != HUNT_SINGLE && g->old_nodes == 0 &&
+         (below(g, 2) == 0 || (team != NULL && strstr(team->tables, "signer3") != NULL)));
     if (has_signer) {
         fputs("signers = \"n3\"\n", g->out);
         add_service(g, "signer3");
@@ -339,7 +364,7 @@ static void write_faults(struct generator *g)
     }
     /* These come on top of the number that was asked for. */
     gen_ending(g, recipe->seconds * 1000u + LONGEST_MS);
-    g->recurs = recipe->team_seconds > 0;
+    g->recurs = g->team_acts;
     gen_spells(g, span_ms);
     gen_client_faults(g, span_ms);
     /* Half of the faults follow another closely, and so meet a recovery or a start. */
@@ -385,8 +410,10 @@ char *hunt_generate(const struct hunt_recipe *recipe)
 {
     char *text = NULL;
     size_t len;
-    struct generator g = {
-        .out = open_memstream(&text, &len), .recipe = recipe, .target.service = NO_SERVICE};
+    struct generator g = {.out = open_memstream(&text, &len),
+                          .recipe = recipe,
+                          .team_acts = acts(recipe->team),
+                          .target.service = NO_SERVICE};
     TD_ASSERT(g.out != NULL);
     td_rng_init(&g.rng, recipe->seed & UINT32_MAX);
     write_network(&g);

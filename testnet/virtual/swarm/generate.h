@@ -36,8 +36,9 @@ struct hunt_team {
     char folder[NODE_PATH_BYTES];
     char *tables;  /* its text, with empty lines for [network], so that lines keep their numbers */
     char *network; /* that table, or an empty one */
-    uint32_t validators; /* 0: the seeds choose */
-    struct scenario *parsed;
+    uint32_t validators;          /* 0: the seeds choose */
+    uint32_t lines, network_line; /* of `tables`, and where the other stood */
+    struct scenario *parsed;      /* in the first mode that it fits; NULL until then */
 };
 
 struct hunt_recipe {

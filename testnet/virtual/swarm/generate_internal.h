@@ -39,6 +39,7 @@ struct generator {
     uint32_t spared;     /* nodes that the fault which is being written leaves out */
     bool keeps_target;   /* for the fault that is being written */
     bool aims_at_second; /* faults of nodes hit the second chain */
+    bool team_acts;      /* it has commands in the timeline, or faults */
     bool recurs;         /* faults come again while the team's commands run */
 };
 

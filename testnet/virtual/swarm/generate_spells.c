@@ -225,14 +225,14 @@ static void write_long_outage(struct generator *g, uint32_t end_ms)
     fprintf(g->out, "what = \"%s\"\n", below(g, 2) == 0 ? "outage" : PICK(g, FAULTS));
 }
 
-/* A team's commands may keep the faults going, and two of the endings need them to be over. */
+/* Two of the endings need all other faults to be over, and take a client's node away for long. */
 void gen_ending(struct generator *g, uint32_t end_ms)
 {
     const enum hunt_mode mode = g->recipe->mode;
     const uint32_t choice = below(g, 8), absent = mode == HUNT_SINGLE ? 1u << 1 : dispensable(g);
     if (choice >= 6)
         write_long_outage(g, end_ms);
-    else if (g->recipe->team_seconds > 0)
+    else if (g->team_acts)
         return;
     else if (choice < 3 && absent != 0)
         write_bare_quorum(g, end_ms, gen_one_of(g, absent));

@@ -49,6 +49,11 @@ void hunt_failure_print(FILE *out, const json_t *failure);
 /* Runs the file twice more, and prints the first system call in which those runs differ. */
 void hunt_show_difference(FILE *out, FILE *err, const char *folder, const char *file,
                           uint64_t seed);
+/* Makes an empty folder for a seed in `dir`, which it marks as a swarm's.  Returns false with
+ * errno. */
+bool hunt_folder_make(char out[NODE_PATH_BYTES], const char *dir, const char *name);
+/* Removes `dir` if no seed is left in it. */
+void hunt_folder_tidy(const char *dir);
 /* Writes FOLDER/NAME and returns it. */
 const char *hunt_path(char out[NODE_PATH_BYTES], const char *folder, const char *name);
 
@@ -57,12 +62,14 @@ const char *hunt_path(char out[NODE_PATH_BYTES], const char *folder, const char 
 /* Reads the file of --with.  The caller frees *out with hunt_team_free. */
 int hunt_team_read(struct hunt_team *out, const struct node_cli *cli, FILE *err, const char *file);
 void hunt_team_free(struct hunt_team *team);
-/* Returns whether the recipe's scenario is valid, and else says why. */
-bool hunt_recipe_fits(const struct hunt_recipe *recipe, struct node_toml_error *why);
+/* Returns NULL if the file can be part of a scenario of this mode, or else the complaint, which the
+ * caller frees. */
+char *hunt_team_misfit(struct hunt_team *team, struct hunt_recipe recipe,
+                       const struct node_cli *cli);
 /* Refuses a file that fails, never ends or does not replay without any fault of the swarm's.  Sets
  * how long its commands take then. */
 int hunt_team_rehearse(uint32_t *out_seconds, const struct hunt_recipe *recipe,
-                       const struct node_cli *cli, FILE *out, FILE *err, const char *folder,
+                       const struct node_cli *cli, FILE *out, FILE *err, const char *dir,
                        uint32_t jobs);
 
 /* ---- coverage.c */
@@ -97,8 +104,9 @@ struct hunt_search {
 /* Takes in the corpus that earlier swarms with these options have left.  Returns 0, or -1 with
  * errno.  The caller frees *s in either case. */
 int hunt_search_init(struct hunt_search *s, const struct hunt_swarm *swarm);
-/* Learns from a run.  Returns 0, or -1 with errno if the corpus cannot be written. */
-int hunt_search_add(struct hunt_search *s, uint64_t seed, const json_t *report);
+void hunt_search_add(struct hunt_search *s, uint64_t seed, const json_t *report);
+/* Writes the corpus, once no seed runs that could see it change.  Returns 0, or -1 with errno. */
+int hunt_search_save(const struct hunt_search *s);
 /* Returns a variation of a promising seed, or `fresh` if it is the turn of a new one. */
 uint64_t hunt_search_next(struct hunt_search *s, const struct hunt_recipe *recipe, uint64_t fresh);
 void hunt_search_free(struct hunt_search *s);

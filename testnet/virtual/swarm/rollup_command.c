@@ -89,36 +89,46 @@ static int read_numbers(struct command *c)
     return NODE_EXIT_OK;
 }
 
-/* Returns NULL, or why the team's file cannot be part of such a network. */
-static const char *misfit(const struct command *c, enum hunt_mode mode, struct node_toml_error *why)
+/* Without --modes, those that the team's file does not fit are left out. */
+static int keep_fitting_modes(struct command *c)
 {
-    struct hunt_recipe recipe = c->swarm.recipe;
-    recipe.mode = mode;
-    recipe.faults = 0;
-    if (!hunt_mode_takes(mode, c->team.validators))
-        return "it has another number of validators";
-    return hunt_recipe_fits(&recipe, why) ? NULL : why->text;
+    struct hunt_swarm *s = &c->swarm;
+    char *complaints[HUNT_MODES];
+    enum hunt_mode modes[HUNT_MODES];
+    const uint32_t count = s->mode_count;
+    int code = NODE_EXIT_OK;
+    memcpy(modes, s->modes, sizeof modes);
+    s->mode_count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct hunt_recipe recipe = s->recipe;
+        recipe.mode = modes[i];
+        if ((complaints[i] = hunt_team_misfit(&c->team, recipe, &c->cli)) == NULL)
+            s->modes[s->mode_count++] = modes[i];
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const char *complaint = complaints[i],
+                   *why = complaint != NULL ? strchr(complaint, ':') + 2 : NULL;
+        if (complaint != NULL && code == NODE_EXIT_OK && (c->modes != NULL || s->mode_count == 0))
+            code = FAIL(c, NODE_EXIT_CONFIG, "in the mode %s: %.*s", hunt_mode_name(modes[i]),
+                        (int)strlen(why) - 1, why);
+        else if (complaint != NULL && code == NODE_EXIT_OK)
+            node_cli_warn(&c->cli, s->err, "the mode %s is left out: %.*s",
+                          hunt_mode_name(modes[i]), (int)strcspn(why, "\n"), why);
+        free(complaints[i]);
+    }
+    return code;
 }
 
 static int add_mode(struct command *c, const char *name)
 {
     struct hunt_swarm *s = &c->swarm;
-    struct node_toml_error why;
     enum hunt_mode mode = HUNT_PLAIN;
     while (mode < HUNT_MODES && strcmp(name, hunt_mode_name(mode)) != 0)
         mode++;
-    if (mode == HUNT_MODES || s->mode_count == HUNT_MODES || (mode == HUNT_OLD && c->old == NULL))
-        return c->modes == NULL ? NODE_EXIT_OK
-                                : FAIL(c, NODE_EXIT_USAGE,
-                                       "--modes: some of " HUNT_MODE_NAMES "; old needs --old");
-    const char *reason = misfit(c, mode, &why);
-    if (reason == NULL)
+    if (mode < HUNT_MODES && s->mode_count < HUNT_MODES && (mode != HUNT_OLD || c->old != NULL))
         s->modes[s->mode_count++] = mode;
-    else if (c->modes == NULL)
-        node_cli_warn(&c->cli, s->err, "%s does not fit the mode %s, which is left out: %s",
-                      c->with, name, reason);
-    else
-        return FAIL(c, NODE_EXIT_CONFIG, "%s does not fit the mode %s: %s", c->with, name, reason);
+    else if (c->modes != NULL)
+        return FAIL(c, NODE_EXIT_USAGE, "--modes: some of " HUNT_MODE_NAMES "; old needs --old");
     return NODE_EXIT_OK;
 }
 
@@ -133,7 +143,7 @@ static int read_modes(struct command *c)
     do
         code = add_mode(c, name);
     while (code == NODE_EXIT_OK && td_list_next(name, sizeof name, &rest, TD_LIST_WORDS));
-    return code;
+    return code == NODE_EXIT_OK && c->with != NULL ? keep_fitting_modes(c) : code;
 }
 
 /* The faults are to strike while the team's commands run, and as densely as ever.  Any seed is to
@@ -142,16 +152,14 @@ static int rehearse(struct command *c)
 {
     struct hunt_swarm *s = &c->swarm;
     struct hunt_recipe *recipe = &s->recipe;
-    char folder[NODE_PATH_BYTES];
     const struct hunt_recipe calm = {.seed = 1,
+                                     .mode = s->modes[0],
                                      .seconds =
                                          c->seconds != NULL ? recipe->seconds : TEAM_SECONDS_MIN,
-                                     .old = "",
+                                     .old = recipe->old,
                                      .team = &c->team};
-    const int code =
-        hunt_team_rehearse(&recipe->team_seconds, &calm, &c->cli, c->prints ? s->err : s->out,
-                           s->err, hunt_path(folder, s->dir, "no-faults"), s->jobs);
-    (void)rmdir(s->dir);
+    const int code = hunt_team_rehearse(&recipe->team_seconds, &calm, &c->cli,
+                                        c->prints ? s->err : s->out, s->err, s->dir, s->jobs);
     const uint32_t least = c->faults != NULL && recipe->faults / FAULTS_A_SECOND >= TEAM_SECONDS_MIN
                                ? SECONDS
                                : TEAM_SECONDS_MIN;

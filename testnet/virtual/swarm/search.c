@@ -87,18 +87,27 @@ int hunt_search_init(struct hunt_search *s, const struct hunt_swarm *swarm)
     return count >= 0 ? 0 : -1;
 }
 
-int hunt_search_add(struct hunt_search *s, uint64_t seed, const json_t *report)
+void hunt_search_add(struct hunt_search *s, uint64_t seed, const json_t *report)
 {
-    char name[NAME_BYTES], path[NODE_PATH_BYTES];
+    char name[NAME_BYTES];
     json_t *reached = json_object_get(report, "reached");
     (void)snprintf(name, sizeof name, "%" PRIu64, seed);
-    if (!learn(s, name, reached))
-        return 0;
-    (void)json_object_set(s->corpus, name, reached);
-    if (s->folder[0] == '\0')
-        return 0;
-    (void)snprintf(name, sizeof name, "%" PRIu64 ".json", seed);
-    return json_dump_file(reached, hunt_path(path, s->folder, name), JSON_SORT_KEYS);
+    if (learn(s, name, reached))
+        (void)json_object_set(s->corpus, name, reached);
+}
+
+int hunt_search_save(const struct hunt_search *s)
+{
+    char name[NAME_BYTES], path[NODE_PATH_BYTES];
+    const char *seed;
+    json_t *reached;
+    json_object_foreach(s->folder[0] != '\0' ? s->corpus : NULL, seed, reached)
+    {
+        (void)snprintf(name, sizeof name, "%s.json", seed);
+        if (json_dump_file(reached, hunt_path(path, s->folder, name), JSON_SORT_KEYS) != 0)
+            return -1;
+    }
+    return 0;
 }
 
 /* Picks a seed and a thing that it has reached, with odds that fall with the square of how many

@@ -25,6 +25,8 @@
 #include "testnet/virtual/swarm/hunt.h"
 
 #define FAULT "[[fault]]"
+/* Stands for the faults that are steps of a plan, such as an upgrade. */
+#define STEP "step"
 constexpr uint32_t SEEDS = 3;
 constexpr uint32_t TIMELINE_LINES = 200;
 
@@ -75,17 +77,45 @@ static bool is_the_teams(const json_t *failure)
     return json_object_get(failure, "command") != NULL || json_object_get(failure, "line") != NULL;
 }
 
-static bool passes_without_faults(struct shrinker *s, uint64_t seed)
+static bool has(const char *table, const char *key, const char *wanted)
+{
+    char value[DRAFT_VALUE_BYTES];
+    return draft_get(value, table, key) && strcmp(value, wanted) == 0;
+}
+
+static bool is(const char *table, const char *header)
+{
+    const bool is_step = draft_is(table, FAULT) &&
+                         (has(table, "kind", "upgrade") || has(table, "kind", "validator"));
+    return is_step ? strcmp(header, STEP) == 0 : draft_is(table, header);
+}
+
+static uint32_t count_faults(const struct draft *d)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < d->count; i++)
+        count += is(d->tables[i], FAULT);
+    return count;
+}
+
+/* Runs the candidate without its faults.  The caller frees *trial. */
+static bool run_control(struct shrinker *s, struct hunt_trial *trial, uint64_t seed)
 {
     struct draft control = {};
-    struct hunt_trial trial = {};
     draft_copy(&control, &s->candidate);
     for (uint32_t i = 0; i < control.count; i++)
-        if (draft_is(control.tables[i], FAULT))
+        if (is(control.tables[i], FAULT))
             draft_remove(&control, i);
-    const bool passes = run(s, &trial, 1, &control, seed) && trial.code == NODE_EXIT_OK;
-    hunt_trial_free(&trial);
+    const bool has_run = run(s, trial, 1, &control, seed);
     draft_free(&control);
+    return has_run;
+}
+
+static bool passes_without_faults(struct shrinker *s, uint64_t seed)
+{
+    struct hunt_trial trial = {};
+    const bool passes = run_control(s, &trial, seed) && trial.code == NODE_EXIT_OK;
+    hunt_trial_free(&trial);
     return passes;
 }
 
@@ -111,8 +141,6 @@ static bool adopt(struct shrinker *s, const char *what)
 {
     struct hunt_trial trials[SEEDS] = {};
     const bool needs_control = s->changes_more && is_the_teams(s->failure);
-    if (needs_control && draft_count(&s->candidate, FAULT) == 0)
-        return false;
     const uint32_t i = find_seed(s, trials);
     const uint64_t seed = (s->seed + i) & UINT32_MAX;
     const bool is_adopted = i < SEEDS && (!needs_control || passes_without_faults(s, seed));
@@ -134,15 +162,9 @@ static bool adopt(struct shrinker *s, const char *what)
 
 /* ---- the steps */
 
-static bool has(const char *table, const char *key, const char *wanted)
-{
-    char value[DRAFT_VALUE_BYTES];
-    return draft_get(value, table, key) && strcmp(value, wanted) == 0;
-}
-
 static bool may_remove(const struct shrinker *s, const char *table, const char *header)
 {
-    return draft_is(table, header) && !has(table, "at", "setup") &&
+    return is(table, header) && !has(table, "at", "setup") &&
            !has(table, "name", testnet_result_text(s->failure, "command"));
 }
 
@@ -183,6 +205,8 @@ static void remove_tables(struct shrinker *s, const char *header, bool is_all_or
                 removed++;
             }
             remove_orphans(&s->candidate);
+            if (is_the_teams(s->failure) && count_faults(&s->candidate) == 0)
+                continue;
             /* Without any of them it has been tried first. */
             if (removed > 0 && (removed < count_removable(s, header) || removed == size))
                 (void)adopt(s, "tables are removed");
@@ -311,7 +335,8 @@ static void simplify_network(struct shrinker *s, uint32_t table)
                                             {"filler", "signers"},
                                             {"data", "load", "epoch"},
                                             {"followers"},
-                                            {"spares"}};
+                                            {"spares"},
+                                            {"prover", "batch", "filler"}};
     char value[DRAFT_VALUE_BYTES];
     for (size_t i = 0; i < sizeof GROUPS / sizeof GROUPS[0]; i++) {
         char **network = &propose(s, true)[table];
@@ -325,8 +350,24 @@ static void simplify_network(struct shrinker *s, uint32_t table)
     }
 }
 
+/* Then nothing tells a bug that needs no fault from an expectation that needs its fault. */
+static bool fails_without_faults(struct shrinker *s)
+{
+    struct hunt_trial trial = {};
+    (void)propose(s, false);
+    const bool fails = count_faults(&s->best) == 0 ||
+                       (run_control(s, &trial, s->seed) &&
+                        hunt_has_failed(&trial, testnet_result_text(s->failure, "cause")));
+    hunt_trial_free(&trial);
+    return fails;
+}
+
 static void shrink(struct shrinker *s)
 {
+    if (is_the_teams(s->failure) && fails_without_faults(s)) {
+        fputs("  it fails in this way without any fault too, so it stays as it is\n", s->out);
+        return;
+    }
     /* First what makes every later run shorter: users wait for settlement. */
     if (is_the_teams(s->failure))
         remove_tables(s, "[[user]]", true);
@@ -335,6 +376,7 @@ static void shrink(struct shrinker *s)
     remove_tables(s, "[[user]]", false);
     remove_tables(s, "[[expect]]", false);
     remove_tables(s, "[[command]]", false);
+    remove_tables(s, STEP, false);
     remove_tables(s, "[[node]]", false);
     for (uint32_t i = 0; i < s->best.count; i++) {
         if (draft_is(s->best.tables[i], "[network]"))
@@ -350,7 +392,8 @@ static void shrink(struct shrinker *s)
         lower(s, i, "load");
     }
     end_earlier(s);
-    for (uint32_t i = 0; i < s->best.count; i++)
+    /* A mended client may make other calls, and a fault that misses its file fails the run. */
+    for (uint32_t i = 0; i < s->best.count && !is_the_teams(s->failure); i++)
         if (draft_is(s->best.tables[i], FAULT))
             pin_strike(s, i);
 }

@@ -34,9 +34,8 @@ struct run {
     uint64_t started, judged, fresh;
     uint64_t next[HUNT_JOBS_MAX * ROUNDS_AHEAD]; /* the seeds that are chosen, likewise */
     json_t *cases;
-    uint64_t to_shrink;
-    bool has_failure_to_shrink;
-    int refusal; /* an exit code that ends the swarm; 0: none */
+    struct slot to_shrink; /* the first that failed, without its trials; no file: none */
+    int refusal;           /* an exit code that ends the swarm; 0: none */
     double virtual_s, cpu_s;
 };
 
@@ -46,11 +45,6 @@ struct hunt_recipe hunt_recipe_of(const struct hunt_swarm *s, uint64_t seed)
     recipe.seed = seed;
     recipe.mode = s->modes[(seed & UINT32_MAX) % s->mode_count];
     return recipe;
-}
-
-static void folder_of(char out[NODE_PATH_BYTES], const struct hunt_swarm *s, uint64_t seed)
-{
-    (void)snprintf(out, NODE_PATH_BYTES, "%.3900s/seed-%" PRIu64, s->dir, seed);
 }
 
 static void refuse(struct run *r, const char *path)
@@ -81,13 +75,13 @@ static void start_trial(struct run *r, struct slot *slot, struct hunt_trial *t, 
 static void start_next(struct run *r)
 {
     struct slot *slot = &r->slots[r->started % r->slot_count];
+    char name[32];
     slot->seed = r->next[r->started % r->slot_count];
     slot->replays = r->started % REPLAY_EVERY == REPLAY_EVERY - 1u;
     const struct hunt_recipe recipe = hunt_recipe_of(r->s, slot->seed);
     r->started++;
-    folder_of(slot->folder, r->s, slot->seed);
-    (void)td_folder_remove(slot->folder);
-    if (td_folder_make(slot->folder, NULL) == 0 &&
+    (void)snprintf(name, sizeof name, "seed-%" PRIu64, slot->seed);
+    if (hunt_folder_make(slot->folder, r->s->dir, name) &&
         hunt_generate_file(hunt_path(slot->file, slot->folder, "scenario.toml"), &recipe))
         start_trial(r, slot, &slot->first, "scenario.log");
     else
@@ -172,12 +166,10 @@ static void judge(struct run *r, struct slot *slot)
     r->cpu_s += json_number_value(json_object_get(t->report, "cpuSeconds"));
     hunt_coverage_add(&r->coverage, t->report);
     /* Variations of a failure would mostly find it again. */
-    if (failure == NULL && hunt_search_add(&r->search, slot->seed, t->report) != 0)
-        refuse(r, r->search.folder);
-    if (failure != NULL && has_run && !r->has_failure_to_shrink) {
-        r->has_failure_to_shrink = true;
-        r->to_shrink = slot->seed;
-    }
+    if (failure == NULL)
+        hunt_search_add(&r->search, slot->seed, t->report);
+    if (failure != NULL && has_run && r->to_shrink.file[0] == '\0')
+        r->to_shrink = *slot;
     keep_network(slot);
     if (differs)
         hunt_show_difference(s->out, s->err, slot->folder, slot->file, slot->seed);
@@ -211,7 +203,7 @@ static void run_seeds(struct run *r)
 static int conclude(struct run *r)
 {
     const struct hunt_swarm *s = r->s;
-    char folder[NODE_PATH_BYTES], file[NODE_PATH_BYTES];
+    const struct slot *first = &r->to_shrink;
     size_t failed = 0, skipped = 0, i;
     json_t *one;
     hunt_coverage_print(s->out, &r->coverage);
@@ -221,11 +213,11 @@ static int conclude(struct run *r)
         testnet_junit_write(s->junit, s->recipe.team != NULL ? s->recipe.team->file : "rollup",
                             r->cases) != 0)
         refuse(r, s->junit);
-    folder_of(folder, s, r->to_shrink);
+    if (hunt_search_save(&r->search) != 0)
+        refuse(r, r->search.folder);
     fputc('\n', s->out);
-    if (r->has_failure_to_shrink && s->shrinks)
-        (void)hunt_shrink(s->cli, s->out, s->err, hunt_path(file, folder, "scenario.toml"),
-                          r->to_shrink, folder, s->jobs);
+    if (first->file[0] != '\0' && s->shrinks)
+        (void)hunt_shrink(s->cli, s->out, s->err, first->file, first->seed, first->folder, s->jobs);
     json_array_foreach(r->cases, i, one)
     {
         failed += testnet_result_is(one, "failed");
@@ -252,7 +244,7 @@ int hunt_swarm_run(const struct hunt_swarm *s)
     if (hunt_search_init(&r.search, s) != 0)
         refuse(&r, r.search.folder);
     run_seeds(&r);
-    (void)rmdir(s->dir); /* unless a seed has failed */
+    hunt_folder_tidy(s->dir);
     const int code = r.refusal != 0 ? r.refusal : conclude(&r);
     for (uint32_t i = 0; i < r.slot_count; i++) {
         hunt_trial_free(&r.slots[i].first);

@@ -12,6 +12,7 @@
 #include "common/exit_codes.h"
 #include "home/argument.h"
 #include "testnet/runner/junit.h"
+#include "testnet/runner/scenario_run.h"
 #include "testnet/virtual/swarm/hunt.h"
 
 /* Of [network], the keys that any seed can honour, and those that must say what the seeds do. */
@@ -52,17 +53,15 @@ static int check_network(struct hunt_team *team, const struct node_cli *cli, FIL
     return NODE_EXIT_OK;
 }
 
-/* Returns the line at which [network] stood. */
-static uint32_t take_text(struct hunt_team *team, struct draft *d)
+static void take_text(struct hunt_team *team, struct draft *d)
 {
-    uint32_t line = 0;
     size_t len;
     for (uint32_t i = 0; i < d->count && team->network == NULL; i++) {
         if (!draft_is(d->tables[i], "[network]"))
             continue;
-        line = draft_line(d, i);
+        team->network_line = draft_line(d, i);
         team->network = strdup(d->tables[i]);
-        const uint32_t lines = draft_line(d, i + 1u) - line;
+        const uint32_t lines = draft_line(d, i + 1u) - team->network_line;
         memset(d->tables[i], '\n', lines);
         d->tables[i][lines] = '\0';
     }
@@ -71,49 +70,59 @@ static uint32_t take_text(struct hunt_team *team, struct draft *d)
     TD_ASSERT(memory != NULL && team->network != NULL);
     draft_print(memory, d);
     (void)fclose(memory);
-    return line;
+    team->lines = draft_line(d, d->count);
 }
 
-static bool parse(struct scenario *out, struct node_toml_error *why,
-                  const struct hunt_recipe *recipe)
-{
-    char *text = hunt_generate(recipe);
-    const bool is_valid = scenario_parse(out, why, td_bytes_of_text(text)) == TD_OK;
-    free(text);
-    return is_valid;
-}
-
-bool hunt_recipe_fits(const struct hunt_recipe *recipe, struct node_toml_error *why)
-{
-    struct scenario *s = malloc(sizeof *s);
-    TD_ASSERT(s != NULL);
-    const bool fits = parse(s, why, recipe);
-    free(s);
-    return fits;
-}
-
-/* It is judged as a part of the plainest scenario. */
-static int check_tables(struct hunt_team *team, const struct node_cli *cli, FILE *err,
-                        uint32_t network_line)
+/* Parses the scenario, and chooses its network as a run would.  Returns an exit code. */
+static int try_mode(struct scenario_run *r, const struct hunt_team *team,
+                    const struct hunt_recipe *recipe)
 {
     struct node_toml_error why;
-    struct scenario *s = malloc(sizeof *s);
-    TD_ASSERT(s != NULL);
-    const bool is_valid =
-        parse(s, &why, &(struct hunt_recipe){.seconds = 10, .old = "", .team = team});
-    team->parsed = s;
-    const uint32_t moved_to = draft_line(&(struct draft){&team->tables, 1}, 1) + 1u;
+    char *text = hunt_generate(recipe);
+    const bool is_valid = scenario_parse(&r->s, &why, td_bytes_of_text(text)) == TD_OK;
+    free(text);
     if (!is_valid)
         return node_cli_fail(
-            cli, err, NODE_EXIT_CONFIG,
+            &r->cli, r->err, NODE_EXIT_CONFIG,
             "%s:%" PRIu32 ":%" PRIu32 ": %s\nWhat a scenario may say: docs/reference/scenarios.md",
-            team->file, why.line < moved_to ? why.line : why.line - moved_to + network_line,
+            team->file,
+            why.line <= team->lines ? why.line : why.line - team->lines - 1u + team->network_line,
             why.column, why.text);
-    return s->command_count + s->expect_count + s->fault_count > 0 || s->users[0].line < moved_to
-               ? NODE_EXIT_OK
-               : node_cli_fail(cli, err, NODE_EXIT_CONFIG,
-                               "%s has no [[command]], [[expect]], [[fault]] or [[user]]",
-                               team->file);
+    const int code = scenario_network_choose(r, true);
+    scenario_network_free(r);
+    return code;
+}
+
+char *hunt_team_misfit(struct hunt_team *team, struct hunt_recipe recipe,
+                       const struct node_cli *cli)
+{
+    char *complaint = NULL;
+    size_t len;
+    struct scenario_run *r = calloc(1, sizeof *r);
+    TD_ASSERT(r != NULL);
+    r->cli.spec = cli->spec;
+    r->file = team->file;
+    memcpy(r->folder, team->folder, sizeof r->folder);
+    r->out = r->err = open_memstream(&complaint, &len);
+    TD_ASSERT(r->err != NULL);
+    recipe.faults = 0;
+    const int code = hunt_mode_takes(recipe.mode, team->validators)
+                         ? try_mode(r, team, &recipe)
+                         : node_cli_fail(cli, r->err, NODE_EXIT_CONFIG,
+                                         "%s: nodes: the mode %s has its own number", team->file,
+                                         hunt_mode_name(recipe.mode));
+    (void)fclose(r->err);
+    if (code != NODE_EXIT_CONFIG) { /* what else is wrong, the rehearsal says */
+        free(complaint);
+        complaint = NULL;
+    }
+    if (complaint == NULL && team->parsed == NULL) {
+        team->parsed = malloc(sizeof *team->parsed);
+        TD_ASSERT(team->parsed != NULL);
+        *team->parsed = r->s;
+    }
+    free(r);
+    return complaint;
 }
 
 int hunt_team_read(struct hunt_team *out, const struct node_cli *cli, FILE *err, const char *file)
@@ -132,11 +141,13 @@ int hunt_team_read(struct hunt_team *out, const struct node_cli *cli, FILE *err,
     else if (!draft_split(&d, &why, text))
         code = node_cli_fail(cli, err, NODE_EXIT_CONFIG, "%s:%" PRIu32 ":%" PRIu32 ": %s", file,
                              why.line, why.column, why.text);
-    const uint32_t network_line = code == NODE_EXIT_OK ? take_text(out, &d) : 0;
-    if (code == NODE_EXIT_OK)
+    else if (d.count - 1u == draft_count(&d, "[network]") + draft_count(&d, "[[node]]"))
+        code = node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "%s has no [[command]], [[expect]], [[fault]] or [[user]]", file);
+    if (code == NODE_EXIT_OK) {
+        take_text(out, &d);
         code = check_network(out, cli, err);
-    if (code == NODE_EXIT_OK)
-        code = check_tables(out, cli, err, network_line);
+    }
     draft_free(&d);
     free(bytes);
     return code;
@@ -177,14 +188,13 @@ static int judge(const struct hunt_trial trials[2], const char *team_file,
 }
 
 int hunt_team_rehearse(uint32_t *out_seconds, const struct hunt_recipe *recipe,
-                       const struct node_cli *cli, FILE *out, FILE *err, const char *folder,
+                       const struct node_cli *cli, FILE *out, FILE *err, const char *dir,
                        uint32_t jobs)
 {
-    char file[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
+    char folder[NODE_PATH_BYTES], file[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
     struct hunt_trial trials[2] = {};
-    (void)td_folder_remove(folder);
     bool runs =
-        td_folder_make(folder, NULL) == 0 &&
+        hunt_folder_make(folder, dir, "no-faults") &&
         hunt_generate_file(hunt_path(file, folder, "scenario.toml"), recipe) &&
         hunt_start(&trials[0], file, recipe->seed, hunt_path(log, folder, "scenario.log"), NULL);
     if (runs && jobs == 1)
@@ -205,6 +215,7 @@ int hunt_team_rehearse(uint32_t *out_seconds, const struct hunt_recipe *recipe,
         fprintf(out, "%s passes without faults, and replays; its commands take %" PRIu32 " s\n",
                 recipe->team->file, *out_seconds);
         (void)td_folder_remove(folder);
+        hunt_folder_tidy(dir);
     }
     hunt_trial_free(&trials[0]);
     hunt_trial_free(&trials[1]);

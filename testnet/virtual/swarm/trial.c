@@ -8,6 +8,8 @@
 #include <unistd.h>
 
 #include "base/core/assert.h"
+#include "base/host/file.h"
+#include "base/host/folder.h"
 #include "testnet/network/process.h"
 #include "testnet/runner/junit.h"
 #include "testnet/virtual/swarm/hunt.h"
@@ -20,6 +22,35 @@ const char *hunt_path(char out[NODE_PATH_BYTES], const char *folder, const char 
 {
     (void)snprintf(out, NODE_PATH_BYTES, "%.4000s/%.90s", folder, name);
     return out;
+}
+
+bool hunt_folder_make(char out[NODE_PATH_BYTES], const char *dir, const char *name)
+{
+    char mark[NODE_PATH_BYTES];
+    const struct td_bytes nothing = td_bytes_of_text("");
+    bool is_new = false;
+    (void)td_folder_remove(hunt_path(out, dir, name));
+    /* One that was there before may have the user's own files. */
+    return td_folder_make(dir, &is_new) == 0 && td_folder_make(out, NULL) == 0 &&
+           (!is_new ||
+            td_file_replace(hunt_path(mark, dir, TESTNET_SWARM_MARK), 0644, &nothing, 1) == 0);
+}
+
+static int is_visible(const struct dirent *entry)
+{
+    return entry->d_name[0] != '.';
+}
+
+void hunt_folder_tidy(const char *dir)
+{
+    char mark[NODE_PATH_BYTES];
+    struct dirent **entries = NULL;
+    const int count = scandir(dir, &entries, is_visible, NULL);
+    if (count == 0 && unlink(hunt_path(mark, dir, TESTNET_SWARM_MARK)) == 0)
+        (void)rmdir(dir);
+    for (int i = 0; i < count; i++)
+        free(entries[i]);
+    free((void *)entries);
 }
 
 /* Returns the path within the flag. */
