@@ -44,6 +44,24 @@ int main(void) {
     return alive;
 }
 """
+CANCELS = """
+#include <poll.h>
+#include <pthread.h>
+#include <unistd.h>
+static int ends[2];
+static void *rest(void *polls) { char letter; polls ? poll(0, 0, -1) : read(ends[0], &letter, 1); return 0; }
+int main(void) {
+    pthread_t thread;
+    void *result = PTHREAD_CANCELED;
+    for (long polls = pipe(ends); polls < 2 && result == PTHREAD_CANCELED; polls++) {
+        pthread_create(&thread, 0, rest, (void *)polls);
+        usleep(10000);
+        pthread_cancel(thread);
+        pthread_join(thread, &result);
+    }
+    return result != PTHREAD_CANCELED;
+}
+"""
 
 
 class Linux(unittest.TestCase):
@@ -66,6 +84,10 @@ class Linux(unittest.TestCase):
 
     def test_tools(self):
         self.check("sh", "-ec", TOOLS)
+
+    def test_a_waiting_thread_is_cancelled(self):
+        run("cc", "-x", "c", "-pthread", "-o", self.dir / "program", "-", input=CANCELS)
+        self.check(self.dir / "program")
 
     def test_static_programs(self):
         for flag in "-static", "-static-pie":

@@ -35,7 +35,7 @@ print(os.fstat(os.pipe()[0]), os.statvfs("/usr"), os.statvfs("/sim"), open("/pro
 print(open("/proc/self/maps").read())
 print(open("/proc/thread-self/stat").read(), server.getsockname(), os.cpu_count(), open("/proc/uptime").read())
 """
-# Each line of output is what one power cut has left. The structure is struct simk_fault of testnet/virtual/kernel/control.h.
+# Each line of output is what one power cut has left. The structure is the simulator's struct simk_fault.
 POWER = """
 import ctypes, os, struct, subprocess, sys
 WRITER = '''
@@ -239,7 +239,8 @@ class Refusals(WithFolder):
         self.assertIn("cannot simulate geth", done.stderr)
 
     def test_a_static_interpreter_is_named(self):
-        (script := self.dir / "script").write_text(f"#!{self.compiled('int main(void) { return 0; }', '-static')}\n")
+        program = self.compiled("int main(void) { return 0; }", "-static")
+        (script := self.dir / "script").write_text(f"#!{program}\n")
         script.chmod(0o755)
         for words in [script], ["sh", "-c", script]:
             self.assertIn(f"{script} has a static interpreter", simulate(*words, code=UNSIMULATED).stderr)
@@ -294,7 +295,8 @@ class Refusals(WithFolder):
 
 class Invariants(WithFolder):
     def test_a_call_without_the_turn_ends_the_run(self):
-        self.assertIn("assertion failed: simk->turn ==", simulate(self.compiled(OUT_OF_TURN, "-I", ROOT), code=70).stderr)
+        done = simulate(self.compiled(OUT_OF_TURN, "-I", ROOT), code=70)
+        self.assertIn("assertion failed: simk->turn ==", done.stderr)
 
 
 class Fallback(WithFolder):

@@ -39,14 +39,24 @@ static long answer(long number, long a, long b, long c, long d, long e, long f)
     answer(number, (long)(a), (long)(b), (long)(c), (long)(d), (long)(e), (long)(f))
 #define ANSWER(name, ...) ANSWER6(SYS_##name, __VA_ARGS__, 0, 0, 0, 0, 0, 0)
 
+/* So the C library lets pthread_cancel end a wait. */
+static long await(long number, long a, long b, long c, long d)
+{
+    int type;
+    (void)pthread_setcanceltype(PTHREAD_CANCEL_ASYNCHRONOUS, &type); /* NOLINT */
+    const long result = answer(number, a, b, c, d, 0, 0);
+    (void)pthread_setcanceltype(type, NULL);
+    return result;
+}
+
 EXPORTED ssize_t read(int fd, void *out, size_t len)
 {
-    return ANSWER(read, fd, out, len);
+    return await(SYS_read, fd, (long)out, (long)len, 0);
 }
 
 EXPORTED ssize_t readv(int fd, const struct iovec *list, int count)
 {
-    return ANSWER(readv, fd, list, count);
+    return await(SYS_readv, fd, (long)list, count, 0);
 }
 
 EXPORTED ssize_t pread64(int fd, void *out, size_t len, off64_t offset)
@@ -56,7 +66,7 @@ EXPORTED ssize_t pread64(int fd, void *out, size_t len, off64_t offset)
 
 EXPORTED ssize_t recv(int fd, void *out, size_t len, int flags)
 {
-    return ANSWER(recvfrom, fd, out, len, flags);
+    return await(SYS_recvfrom, fd, (long)out, (long)len, flags);
 }
 
 EXPORTED ssize_t write(int fd, const void *bytes, size_t len)
@@ -97,12 +107,12 @@ EXPORTED int timerfd_settime(int fd, int flags, const struct itimerspec *wanted,
 
 EXPORTED int poll(struct pollfd *files, nfds_t count, int timeout_ms)
 {
-    return (int)ANSWER(poll, files, count, timeout_ms);
+    return (int)await(SYS_poll, (long)files, (long)count, timeout_ms, 0);
 }
 
 EXPORTED int epoll_wait(int fd, struct epoll_event *events, int count, int timeout_ms)
 {
-    return (int)ANSWER(epoll_wait, fd, events, count, timeout_ms);
+    return (int)await(SYS_epoll_wait, fd, (long)events, count, timeout_ms);
 }
 
 EXPORTED int epoll_ctl(int set, int operation, int fd, struct epoll_event *event)

@@ -73,7 +73,7 @@ test("datagrams keep their order", async (t) => {
 
 test("a worker shares memory", async () => {
     const shared = new Int32Array(new SharedArrayBuffer(4));
-    const script = "const { workerData } = require('node:worker_threads'); Atomics.wait(workerData, 0, 0); workerData[0]++";
+    const script = "const data = require('node:worker_threads').workerData; Atomics.wait(data, 0, 0); data[0]++";
     const worker = new Worker(script, { eval: true, workerData: shared });
     await once(worker, "online");
     Atomics.store(shared, 0, 1);
