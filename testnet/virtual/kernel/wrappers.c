@@ -94,6 +94,21 @@ EXPORTED ssize_t sendmsg(int fd, const struct msghdr *message, int flags)
     return ANSWER(sendmsg, fd, message, flags);
 }
 
+EXPORTED int stat64(const char *path, struct stat64 *out)
+{
+    return (int)ANSWER(stat, path, out);
+}
+
+EXPORTED int fstat64(int fd, struct stat64 *out)
+{
+    return (int)ANSWER(fstat, fd, out);
+}
+
+EXPORTED int fdatasync(int fd)
+{
+    return (int)ANSWER(fdatasync, fd);
+}
+
 EXPORTED int close(int fd)
 {
     return (int)ANSWER(close, fd);
