@@ -28,7 +28,7 @@ static int check_simulable(const struct scenario_run *r)
     if (t->has_l1 && !testnet_owns_l1(t))
         return refuse(r, "an L1 at a URL");
     if (t->has_l1 && testnet_l1_is(t, TESTNET_GETH))
-        return refuse(r, "geth, which is written in Go");
+        return refuse(r, "geth as L1");
     if (t->proves && strcmp(t->prover_mode, "cuda") == 0)
         return refuse(r, "CUDA");
     return t->queue != NULL ? refuse(r, "a queue on PostgreSQL") : NODE_EXIT_OK;
