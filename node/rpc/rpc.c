@@ -387,7 +387,7 @@ enum td_error node_rpc_new(struct node_rpc **out, const struct node_rpc_options 
             err = TD_E_NOMEM;
     }
     if (err != TD_OK) {
-        snprintf(why, 160, "JSON-RPC: threads, memory or descriptors: %s", td_error_text(err));
+        snprintf(why, 160, "JSON-RPC: the database, threads or memory: %s", td_error_text(err));
         node_rpc_free(r);
         return err;
     }

@@ -195,9 +195,10 @@ static int start_rpc(struct run *r, FILE *err)
         .namespaces = names,
         .namespace_count = count,
         .log = r->o.log};
-    if (node_rpc_new(&r->rpc, &o, why) != TD_OK) {
+    const enum td_error cause = node_rpc_new(&r->rpc, &o, why);
+    if (cause != TD_OK) {
         fprintf(err, "tandem start: %s\n", why);
-        return NODE_EXIT_INTERNAL;
+        return cause == TD_E_IO ? NODE_EXIT_IO : NODE_EXIT_INTERNAL;
     }
     node_rpc_lookups_allow_merges(r->rpc,
                                   (uint64_t)node_config_number(c, NODE_OPT_STORAGE_MIN_FREE_BYTES));

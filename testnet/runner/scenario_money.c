@@ -197,7 +197,8 @@ static bool read_held(struct scenario_run *r, struct td_wei *out)
 struct moves {
     struct scenario_check *check;
     struct node_http_client l1, second;
-    uint64_t count; /* that have arrived */
+    uint64_t count;         /* that have arrived */
+    struct td_wei unfilled; /* the ether of orders that cannot be claimed yet */
 };
 
 static bool take_move(struct scenario_run *r, uint32_t user, const char *line, void *ctx)
@@ -228,14 +229,20 @@ static bool take_move(struct scenario_run *r, uint32_t user, const char *line, v
                                                                             : "too much");
     r->users[user].arrived += has_arrived;
     all->count += has_arrived;
+    const struct td_wei unfilled =
+        td_wei_of_u64(!has_arrived && strcmp(answer, "accepted") == 0 ? ETHER : 0);
+    const enum td_error sum = td_wei_add(&all->unfilled, &all->unfilled, &unfilled);
+    TD_ASSERT(sum == TD_OK);
     return true;
 }
 
 /* The bridge holds what backs the genesis, and what the chains have minted since, less what it has
  * paid of what they have burnt.  The users have been paid, and a filler that paid one of them is
  * repaid in the end.  Others may not have claimed. */
-static bool is_bridge_right(struct scenario_run *r, struct scenario_check *c, uint64_t moves)
+static bool is_bridge_right(struct scenario_run *r, struct scenario_check *c,
+                            const struct moves *all)
 {
+    const uint64_t moves = all->count;
     struct scenario_flows flows = {0};
     struct td_wei held, owed, least,
         most; /* `held` with what has certainly left, and what may have */
@@ -243,6 +250,7 @@ static bool is_bridge_right(struct scenario_run *r, struct scenario_check *c, ui
         (r->second != NULL && !scenario_flows_add(&flows, r->second)))
         return scenario_result(c, "money", false, "no node has every block and trace");
     if (!read_held(r, &held) || td_wei_add(&owed, &r->net.backing, &flows.minted) != TD_OK ||
+        td_wei_add(&owed, &owed, &all->unfilled) != TD_OK ||
         td_wei_add(&least, &held, &flows.burnt_by_users) != TD_OK ||
         td_wei_add(&most, &least, &flows.burnt_by_others) != TD_OK)
         return scenario_result(c, "money", false, "the bridge's balance cannot be read");
@@ -272,7 +280,7 @@ static bool is_money_right(struct scenario_run *r, struct scenario_check *c)
     const bool have_arrived = each_line(r, take_move, &all);
     node_http_client_free(&all.second);
     node_http_client_free(&all.l1);
-    return have_arrived && is_bridge_right(r, c, all.count);
+    return have_arrived && is_bridge_right(r, c, &all);
 }
 
 /* An order that nobody fills can be claimed after ten minutes.  L1's clock skips them, once all

@@ -115,6 +115,12 @@ class Planted(unittest.TestCase):
         self.assertIn("the bridge holds the difference, with what others may still claim",
                       run(TANDEM, "testnet", "run", self.file, "--virtual", "--seed", 1, env={"TMPDIR": self.dir}).stdout)
 
+    def test_an_order_that_nobody_fills_is_claimed_in_the_end(self):
+        self.file.write_text(ROLLUP + "filler = true\n" + table("user", does="withdraw-fast", for_="1s")
+                             + fault("l1", what="gas x2000", for_="20s"))
+        run(TANDEM, "testnet", "run", self.file, "--virtual", "--seed", 1, "--dir", self.dir / "net")
+        self.assertIn("waits for the order's fillBy", (self.dir / "net/users/0/log").read_text())
+
     def test_the_second_chain_has_the_same_checks(self):
         lines = "printf 'vote 1 a\\nvote 1 b\\nunstored block\\n' >>$TANDEM_TESTNET/chain2/n0/fault/signed"
         self.trips({"no double vote", "durability", "processes"}, ROLLUP + 'chains = 2\nsecond_profile = "single"\n'

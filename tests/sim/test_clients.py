@@ -29,7 +29,8 @@ def pay():
     time.sleep(3)
     return status, "result" in body.decode(), waited, rpc.nonce(key.address)
 def heads(count):
-    with websocket(("127.0.0.1", int(os.environ["WS_URL"].split(":")[2])), request("eth_subscribe", "newHeads")) as (_, all):
+    port = int(os.environ["WS_URL"].split(":")[2])
+    with websocket(("127.0.0.1", port), request("eth_subscribe", "newHeads")) as (_, all):
         return [int(one["params"]["result"]["number"], 16) for one in itertools.islice(all, 1, 1 + count)]
 print("got", json.dumps({}))
 """
@@ -77,8 +78,8 @@ class Answers(Scenario):
 
     def test_a_balancer_reaches_a_node_that_is_behind(self):
         heights = self.got("time.sleep(5) or [rpc.height() for _ in range(20)]",
-                           fault("partition", nodes="n1", to="n0") + fault("answer", what="stale", nodes="n1", share="50%"),
-                           ONE + "followers = 1\n")
+                           fault("partition", nodes="n1", to="n0")
+                           + fault("answer", what="stale", nodes="n1", share="50%"), ONE + "followers = 1\n")
         self.assertNotEqual(heights, sorted(heights))
         self.assertEqual(self.struck(), {"partition": True, "answer stale": True})
 
@@ -119,7 +120,8 @@ class Crashes(Scenario):
         self.assertEqual(self.struck(), {"power of a command": False})
 
     def test_a_deposit_whose_command_is_killed_or_loses_its_power_arrives_once(self):
-        self.play('[network]\nprover = "mock"\nprofile = "single"\n' + table("user", does="deposit", for_="20s", every="1s")
+        self.play('[network]\nprover = "mock"\nprofile = "single"\n'
+                  + table("user", does="deposit", for_="20s", every="1s")
                   + fault("kill", user="deposit", for_="4s", times=2, every="5s")
                   + fault("power", user="deposit", at="10s", for_="8s", call="sync", nth=3))
         self.assertEqual(self.struck(), {"kill of a user": True, "power of a user": True})
@@ -157,8 +159,9 @@ class Report(Scenario):
             self.assertAlmostEqual(float(seconds), float(moment.removeprefix("08:00:")), delta=0.05)
 
     def test_the_recovery_paths_are_lines_of_the_programs(self):
-        listed = re.search(r"RECOVERIES\[\] = \{(.*?)\};", (ROOT / "testnet/virtual/swarm/coverage.c").read_text(), re.S)
-        source = "".join(path.read_text() for top in ("node", "services", "chain", "l1") for path in (ROOT / top).rglob("*.c"))
+        listed = re.search(r"(?s)RECOVERIES\[\] = \{(.*?)\};", (ROOT / "testnet/virtual/swarm/coverage.c").read_text())
+        source = "".join(path.read_text() for top in ("node", "services", "l1")
+                         for path in (ROOT / top).rglob("*.c"))
         paths = re.findall(r'"(\w+) (.*?)"', listed[1])
         self.assertGreater(len(paths), 10)
         for module, message in paths:
