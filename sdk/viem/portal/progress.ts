@@ -41,6 +41,7 @@ const REQUEST: Record<RequestStage, Stage> = {
   consumed: { done: 3, text: "Included; this node no longer has its receipt" },
   failed: { done: 3, text: "The call failed. Its ether is in the sender's account on this chain" },
   skipped: { done: 3, text: "Skipped as invalid" },
+  unconfirmed: { done: 2, text: "Only a remote node shows its outcome" },
 };
 const MESSAGE: Record<(ClaimStatus | TransferStatus)["stage"], Stage> = {
   included: { done: 1, text: "Waiting for its batch to be committed to L1" },
@@ -55,6 +56,7 @@ const MESSAGE: Record<(ClaimStatus | TransferStatus)["stage"], Stage> = {
   expired: { done: 5, text: "Not delivered before its deadline" },
   delivered: { done: 6, text: "Delivered" },
   returned: { done: 6, text: "Sent back. Search below to follow the return" },
+  unconfirmed: { done: 5, text: "Only a remote node shows its outcome" },
 };
 const TO_L1: View["steps"] = [
   ["committed", "Committed"],

@@ -35,6 +35,8 @@ export function readAddress(text: string, what: string): Address {
 /** A contract can choose part of the text, so it is cut and loses its control characters. */
 export function explain(error: unknown): string {
   if (error instanceof PartlyDoneError) return `${explain(error.cause)} ${error.message}`;
+  if (error instanceof AlreadySentError && error.isUnnamed)
+    return "Your wallet may have sent this already. Look there; to send it once more, reload the page.";
   if (error instanceof AlreadySentError)
     return `You have sent this already, as ${error.hash}. To send it once more, reload the page.`;
   if (error instanceof RiskError) return error.risk;

@@ -18,11 +18,26 @@ export type ChainParameters = {
   sourceId?: number;
   /** The chain's contract on L1. The bridge needs it, unless the node is on loopback. */
   contract?: Address;
+  /** The node is your own, so its word counts for an outcome and for the price of gas, as on loopback. */
+  trusted?: boolean;
   /** Whether it has the predeploy that viem's OP Stack actions ask for fees. */
   gasPriceOracle?: boolean;
   /** Whether it has Multicall3 at the usual address, which viem's `multicall` and wagmi use. */
   multicall3?: boolean;
 };
+
+function pinOf(address: Address, sourceId?: number): Chain["contracts"] {
+  return { tandem: sourceId ? { [sourceId]: { address } } : { address } };
+}
+
+/** The same chain with what is given. */
+export function withSettings(chain: Chain, { contract, trusted }: Partial<ChainParameters>): Chain {
+  return {
+    ...chain,
+    ...(contract && { contracts: withAdvice({ ...chain.contracts, ...pinOf(contract, chain.sourceId) }) }),
+    ...(trusted !== undefined && { custom: { ...chain.custom, trusted } }),
+  };
+}
 
 export function defineTandemChain({
   id,
@@ -30,11 +45,12 @@ export function defineTandemChain({
   rpc,
   sourceId,
   contract,
+  trusted,
   gasPriceOracle,
   multicall3,
 }: ChainParameters): TandemChain {
   const contracts = withAdvice({
-    ...(contract && { tandem: sourceId ? { [sourceId]: { address: contract } } : { address: contract } }),
+    ...(contract && pinOf(contract, sourceId)),
     ...(gasPriceOracle && { gasPriceOracle: { address: GAS_PRICE_ORACLE } }),
     ...(multicall3 && { multicall3: { address: MULTICALL3 } }),
   });
@@ -47,6 +63,7 @@ export function defineTandemChain({
     sourceId,
     contracts,
     formatters,
+    ...(trusted && { custom: { trusted } }),
   };
 }
 
@@ -68,7 +85,7 @@ export function defineL1(id: number, rpc: string): Chain {
 export async function fetchChain(
   url: string,
   contract?: Address,
-  { trusted = isLoopback(url) }: { trusted?: boolean } = {},
+  { trusted }: { trusted?: boolean } = {},
 ): Promise<TandemChain> {
   const node = createClient({ transport: http(url) });
   const [status, l1, oracle, multicall3] = await Promise.all([
@@ -84,7 +101,8 @@ export async function fetchChain(
     name: status.chain || `Chain ${id}`,
     rpc: url,
     sourceId,
-    contract: contract ?? (trusted ? l1?.chain : undefined),
+    contract: contract ?? ((trusted ?? isLoopback(url)) ? l1?.chain : undefined),
+    trusted,
     gasPriceOracle: oracle !== undefined,
     multicall3: multicall3 !== undefined,
   });

@@ -14,7 +14,7 @@ import {
   publicActions,
 } from "viem";
 import * as actions from "./actions.js";
-import { type TandemChain, defineL1, fetchChain, withoutFormatters } from "./chains.js";
+import { type TandemChain, defineL1, fetchChain, withSettings, withoutFormatters } from "./chains.js";
 import type { ChainClient } from "./contracts.js";
 import { TandemError } from "./errors.js";
 import { formatters } from "./formatters.js";
@@ -51,7 +51,10 @@ export type TandemClient<A extends Account | undefined = Account> = Pick<
 > &
   FullClient<TandemChain, A> &
   TandemActions & { l1: FullClient<Chain, A> };
-export type ConnectParameters<A> = ({ rpc: string; contract?: Address } | { chain: Chain }) & {
+export type ConnectParameters<A> = ({ rpc: string } | { chain: Chain }) & {
+  contract?: Address;
+  /** As for `defineTandemChain`. */
+  trusted?: boolean;
   /** Only the bridge needs it. */
   l1Rpc?: string;
   account?: A;
@@ -65,12 +68,14 @@ export type ConnectParameters<A> = ({ rpc: string; contract?: Address } | { chai
 export async function connect<A extends Account | Address | undefined = undefined>(
   parameters: ConnectParameters<A>,
 ): Promise<TandemClient<ParseAccount<A>>> {
-  const { l1Rpc = "", provider } = parameters,
+  const { l1Rpc = "", provider, contract, trusted } = parameters,
     account: Account | Address | undefined = parameters.account;
+  if ("chain" in parameters && "rpc" in parameters && parameters.rpc !== undefined)
+    throw new TandemError("Give `rpc` or `chain`, which has its own URL, but not both.");
   const known =
       "chain" in parameters
-        ? { formatters, ...parameters.chain }
-        : await fetchChain(parameters.rpc, parameters.contract),
+        ? withSettings({ formatters, ...parameters.chain }, { contract, trusted })
+        : await fetchChain(parameters.rpc, contract, { trusted }),
     chain = parameters.formatters === false ? withoutFormatters(known) : known;
   // With CCIP-Read, any token could have the client fetch a URL.
   const clientOf = (

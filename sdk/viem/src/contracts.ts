@@ -47,6 +47,11 @@ export function hasLocalNode({ transport, chain }: ChainClient): boolean {
   return (transports?.map(({ value }) => value?.url) ?? [url ?? chain.rpcUrls.default.http[0]]).every(isLoopback);
 }
 
+/** Whether what the client's endpoint says of a transaction counts. An endpoint of L1 is trusted. */
+export function isTrusted(client: ChainClient): boolean {
+  return client.chain.sourceId === undefined || client.chain.custom?.trusted === true || hasLocalNode(client);
+}
+
 async function find(client: BridgeClient): Promise<Contracts> {
   const {
       l1,

@@ -27,8 +27,8 @@ import { TandemError } from "./errors.js";
 import { PATIENCE_MS } from "./follow.js";
 import { checkCall } from "./loss.js";
 import { rpc } from "./rpc.js";
-import { type Call, type SendOptions, accountOf, nextNonce } from "./send.js";
-import { once } from "./unreported.js";
+import { type Call, type SendOptions, accountOf, checkGasCost, nextNonce } from "./send.js";
+import { type Noting, once } from "./unreported.js";
 import { afterOwnWrites, inTurn, lagOf, remember, sleep, takeTurn } from "./writes.js";
 
 export type EnvelopeKeys = {
@@ -182,7 +182,7 @@ async function awaitOpening(client: ChainClient, envelope: Hash, hash: Hash, las
 }
 
 /** Keeps the account's next nonce from all other use until the opening, and the payer's until the envelope is sent. */
-async function sendInEnvelope(client: ChainClient, parameters: EncryptedCall): Promise<Hash> {
+async function sendInEnvelope(client: ChainClient, parameters: EncryptedCall & Noting): Promise<Hash> {
   const account = signerOf(client),
     { address } = account,
     { to, data, value = 0n, gas, payer = account, onStep } = parameters,
@@ -206,11 +206,13 @@ async function sendInEnvelope(client: ChainClient, parameters: EncryptedCall): P
       hash = keccak256(serializedTransaction);
     const sealed = await encryptTransaction(client, { ...parameters, lastHeight, serializedTransaction }),
       outer = parseTransaction(sealed as TransactionSerialized);
+    for (const transaction of [fields, outer]) checkGasCost(client, transaction, parameters);
     const cost = value + gas * maxFeePerGas + (paysItself ? (outer.gas ?? 0n) * (outer.maxFeePerGas ?? 0n) : 0n);
     await afterOwnWrites(client, async () => {
       if (cost > (await getBalance(client, { address })))
         throw new TandemError(`The account has insufficient funds for gas and value, which take ${cost} wei.`);
     });
+    parameters.note?.("encrypted transaction", hash, { nonce });
     onStep?.({ name: "encrypted transaction", hash });
     const envelope = await sendRawTransaction(client, { serializedTransaction: sealed });
     remember(client, `nonce ${payer.address}`, BigInt((outer.nonce ?? 0) + 1));

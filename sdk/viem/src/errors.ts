@@ -20,13 +20,21 @@ export class NotInBlockError extends TandemError {}
 /** Some of an action's payments were made, as the message says. `cause` kept it from the rest. */
 export class PartlyDoneError extends TandemError {}
 
-/** Nothing new was sent: an earlier call has sent the same payment as `hash`, and has thrown before its outcome. */
+/**
+ * Nothing new was sent: an earlier call has sent the same payment as `hash`, and has thrown before a sure outcome. If
+ * `isUnnamed`, a wallet has not said whether it has sent it, and `hash` is only good for `again`.
+ */
 export class AlreadySentError extends TandemError {
   constructor(
     step: string,
     readonly hash: Hash,
+    readonly isUnnamed = false,
   ) {
-    super(`An earlier call has sent this ${step} as ${hash}. Follow that, or set \`again\` to it to pay once more.`);
+    super(
+      isUnnamed
+        ? `The wallet may have sent this ${step} already. Look there, or set \`again\` to ${hash} to pay once more.`
+        : `An earlier call has sent this ${step} as ${hash}. Follow that, or set \`again\` to it to pay once more.`,
+    );
   }
 }
 

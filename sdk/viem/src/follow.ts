@@ -2,7 +2,7 @@
 // gives up when a lagging node shows the block but not the receipt.
 import { type Hash, type Transaction, type TransactionReceipt, isAddressEqual } from "viem";
 import { getBlock, getBlockNumber, getTransaction, getTransactionCount, getTransactionReceipt } from "viem/actions";
-import type { ChainClient } from "./contracts.js";
+import { type ChainClient, isTrusted } from "./contracts.js";
 import { TandemError } from "./errors.js";
 import { despiteLag } from "./lag.js";
 import { unreported } from "./unreported.js";
@@ -48,7 +48,8 @@ export async function followTransaction(
   const began = Date.now(),
     receiptOf = (hash: Hash) => getTransactionReceipt(client, { hash }).catch(() => undefined);
   function reported(receipt: TransactionReceipt, cancelled: boolean): Followed {
-    unreported.delete(hash);
+    // After an invented failure, a retry must not pay again.
+    if (isTrusted(client) || (receipt.status === "success" && !cancelled)) unreported.delete(hash);
     return { receipt, cancelled };
   }
   let original: Transaction | undefined, look: ReturnType<typeof replacementOf> | undefined;

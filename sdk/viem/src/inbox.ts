@@ -15,9 +15,9 @@ import {
 import { getBalance, getCode, readContract } from "viem/actions";
 import { type BridgeClient, type ChainClient, getContracts } from "./contracts.js";
 import { TandemError } from "./errors.js";
-import { type RecipientOptions, checkCall, checkExistsThere, checkOwned } from "./loss.js";
+import { type RecipientOptions, checkCall, checkExistsThere, checkNotForeign, checkOwned } from "./loss.js";
 import { checkEscape } from "./risks.js";
-import { type Call, type SendOptions, accountOf, estimate, isContract, recipientOf, send } from "./send.js";
+import { type Call, type SendOptions, MAX_FEE, accountOf, estimate, isContract, recipientOf, send } from "./send.js";
 import {
   type Asset,
   type TokenOptions,
@@ -31,8 +31,7 @@ import {
 import { twinOf } from "./twins.js";
 import { afterOwnWrites, inTurn, recall, remember } from "./writes.js";
 
-/** `maxFee` bounds the wei that a transaction pays the inbox; by default 0.05 ether. */
-export type FeeOptions = SendOptions & { maxFee?: bigint };
+export type FeeOptions = SendOptions;
 /** `gas` is the limit on L2. With it, no node of L2 tries the call, and fewer losses are known. */
 export type RequestOptions = FeeOptions & { gas?: bigint };
 export type DepositParameters = Asset & RequestOptions & RecipientOptions & TokenOptions;
@@ -40,8 +39,7 @@ export type DepositParameters = Asset & RequestOptions & RecipientOptions & Toke
 export const Kind = { call: 0, signed: 1, spend: 2, refundable: 3 } as const;
 type Shape = { kind: number; gas: bigint; bytes: number; count?: bigint };
 
-const MAX_FEE = 5n * 10n ** 16n,
-  GWEI = 10n ** 9n,
+const GWEI = 10n ** 9n,
   TRANSFER_GAS = 21_000n,
   GAS_MAX = 2n ** 24n;
 // The bridge's own requests, with upper bounds on their data.
@@ -155,6 +153,7 @@ export async function deposit(client: BridgeClient, parameters: DepositParameter
   const { l1 } = client,
     { token, amount, gas } = parameters,
     id = BigInt(client.chain.id);
+  if (isToken(token) && gas !== undefined) throw new TandemError("`gas` is for ether: the bridge sets a token's.");
   const contracts = await getContracts(client),
     { bridge } = contracts,
     to = await recipientOf(l1, parameters.to);
@@ -163,7 +162,8 @@ export async function deposit(client: BridgeClient, parameters: DepositParameter
   if (isToken(token) || (isAddressEqual(to, twinOf(zeroAddress).address) && !(await getCode(client, { address: to }))))
     await checkNotTwin(client, token, to);
   checkOwned(contracts, to);
-  await Promise.all([checkAmount(l1, parameters), checkEscape(client), gas ?? checkRecipientOnL2(client, to)]);
+  const checkRecipient = gas === undefined ? checkRecipientOnL2 : checkNotForeign;
+  await Promise.all([checkAmount(l1, parameters), checkEscape(client), checkRecipient(client, to)]);
   await checkExistsThere(l1, client, parameters);
   await checkNotRebasing(l1, parameters);
   if (!isToken(token)) {

@@ -42,6 +42,13 @@ export function checkOwned(contracts: Contracts | undefined, to: Address, onL1 =
   checkNotOwnContract(contracts, to, onL1);
 }
 
+/** What `checkOwned` leaves to the node, for a payment that no node tries. */
+export async function checkNotForeign(client: ChainClient, to: Address): Promise<void> {
+  const reserved = reservedOf(to);
+  if (reserved && !(await getCode(client, { address: to }).catch(() => undefined)))
+    refuse(to, `${reserved.name}, and has no code on ${client.chain.name}`);
+}
+
 function decoded<const Abi extends readonly unknown[]>(abi: Abi, data: Hex) {
   try {
     return decodeFunctionData({ abi, data });

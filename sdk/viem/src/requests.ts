@@ -15,7 +15,7 @@ import {
 } from "viem";
 import { getTransactionReceipt } from "viem/actions";
 import type { bridgeAbi } from "./abi.js";
-import { type BridgeClient, getContracts } from "./contracts.js";
+import { type BridgeClient, getContracts, isTrusted } from "./contracts.js";
 import { NotInBlockError, TandemError } from "./errors.js";
 import { type Progress, proofOf, secondsToFinality } from "./messages.js";
 import { rpc } from "./rpc.js";
@@ -28,12 +28,14 @@ import { type ClaimOptions, type ClaimStatus, checkRecipientOnL1, claimStatus } 
 export type RequestId = { hash: Hash; index?: number };
 export type InboxEntry = ContractFunctionArgs<typeof bridgeAbi, "nonpayable", "claimFailed">[1];
 /** `confirming` until L1 has finalized its block, then `queued`. `consumed`: the node has pruned the outcome. */
-export type RequestStage = "confirming" | "queued" | "executed" | "failed" | "skipped" | "consumed";
+export type RequestStage = "confirming" | "queued" | "executed" | "failed" | "skipped" | "consumed" | "unconfirmed";
 export type RequestStatus = Progress<RequestStage> &
   Required<Asset> & {
     to: Address;
     entry: InboxEntry;
     l2Hash: Hash;
+    /** With the stage `unconfirmed`: the outcome that only a remote node shows. */
+    nodeSays?: RequestStage;
     /** If L1 pays the deposit back. Without it, the ether of a failed deposit is in the sender's account on L2. */
     refund?: ClaimStatus;
   };
@@ -80,13 +82,15 @@ export async function getRequestStatus(client: BridgeClient, id: RequestId): Pro
     return { ...request, stage: "confirming", secondsLeft: await secondsToFinality(client.l1, request.entry.l1Block) };
   }
   if (seen.status === "waiting") return { ...request, stage: "queued", isLowerBound: true };
-  if (seen.refundable === false) return { ...request, stage: seen.status };
+  const ended = (stage: RequestStage): RequestStatus =>
+    isTrusted(client) ? { ...request, stage } : { ...request, stage: "unconfirmed", nodeSays: stage };
+  if (seen.refundable === false) return ended(seen.status);
   // Messages outlive pruned blocks.
   const message = await rpc(client, "tandem_getWithdrawal", request.l2Hash).catch((error: { code?: number }) => {
     if (seen.refundable || error.code !== NO_SUCH_MESSAGE) throw error;
   });
-  if (message?.type !== "refund") return { ...request, stage: seen.status };
-  return { ...request, stage: "failed", refund: await claimStatus(client, message, request.token) };
+  if (message?.type !== "refund") return ended(seen.status);
+  return { ...ended("failed"), refund: await claimStatus(client, message, request.token) };
 }
 
 /** Until L2 has taken it. It throws if the request has failed or was skipped. */
@@ -99,8 +103,15 @@ export async function waitForRequest(
     "failed",
     "skipped",
     "consumed",
+    "unconfirmed",
   ]);
-  if (status.stage === "executed" || status.stage === "consumed") return status;
+  if (["executed", "consumed"].includes(status.nodeSays ?? status.stage)) return status;
+  if (status.nodeSays) {
+    throw new TandemError(
+      `A remote node says that request ${status.entry.index} has failed, which is no reason to pay again. ` +
+        "Look it up at a node that you trust.",
+    );
+  }
   throw new TandemError(
     `Request ${status.entry.index} has failed on L2. ` +
       (status.refund

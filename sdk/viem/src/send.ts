@@ -1,10 +1,22 @@
 // Sending and waiting, for all actions.
-import { type Account, type Address, type Hash, type Hex, keccak256, zeroAddress } from "viem";
+import {
+  type Account,
+  type Address,
+  type Hash,
+  type Hex,
+  type TransactionSerializable,
+  BaseError,
+  ChainMismatchError,
+  formatEther,
+  keccak256,
+  toHex,
+  zeroAddress,
+} from "viem";
 import { estimateGas, getCode, getTransactionCount, sendTransaction } from "viem/actions";
-import type { ChainClient } from "./contracts.js";
+import { type ChainClient, isTrusted } from "./contracts.js";
 import { NotInBlockError, TandemError, decodeRevert } from "./errors.js";
 import { followTransaction } from "./follow.js";
-import { isShown, once } from "./unreported.js";
+import { type Noting, isShown, once } from "./unreported.js";
 import { afterOwnWrites, inTurn, lagOf, recall, remember, sleep } from "./writes.js";
 
 export type Call = { to: Address; data?: Hex; value?: bigint };
@@ -33,9 +45,14 @@ export type StepName =
  * hash comes before a node sees the transaction, and a wallet's once it is sent.
  */
 export type Step = { name: StepName; hash?: Hash; cancelled?: true };
-/** `again` is the hash of an `AlreadySentError`, and asks for another payment. */
-export type SendOptions = { onStep?: (step: Step) => void; again?: Hash };
+/**
+ * `again` is the hash of an `AlreadySentError`, and asks for another payment. `maxFee` bounds the wei that a
+ * transaction pays the inbox, or that a local account offers for gas at a remote node; by default 0.05 ether.
+ */
+export type SendOptions = { onStep?: (step: Step) => void; again?: Hash; maxFee?: bigint };
 export type WaitOptions<Status> = { onStatus?: (status: Status) => void; signal?: AbortSignal };
+
+export const MAX_FEE = 5n * 10n ** 16n;
 
 export function accountOf(client: ChainClient): Account {
   if (!client.account) throw new TandemError(`The client of ${client.chain.name} needs an account.`);
@@ -92,12 +109,37 @@ export async function nextNonce(client: ChainClient, address: Address): Promise<
   return Math.max(shown, Number(recall(client, `nonce ${address}`) ?? 0));
 }
 
+/** The node has named the gas and its price. */
+export function checkGasCost(
+  client: ChainClient,
+  { gas = 0n, gasPrice = 0n, maxFeePerGas = gasPrice }: TransactionSerializable,
+  { maxFee = MAX_FEE }: SendOptions,
+): void {
+  if (gas * maxFeePerGas > maxFee && !isTrusted(client)) {
+    throw new TandemError(
+      `At the remote node's price, gas costs up to ${formatEther(gas * maxFeePerGas)} ETH. ` +
+        "Use another node, or raise `maxFee`.",
+    );
+  }
+}
+
+/** Of EIP-1193 and EIP-1474, and MetaMask's for an unknown chain. After any other error a wallet may have sent it. */
+const REFUSALS = [4001, 4100, 4200, 4902, -32002, -32003, -32601, -32602];
+
+function isRefusal(error: unknown): boolean {
+  const refuses = (cause: unknown) =>
+    cause instanceof TandemError ||
+    cause instanceof ChainMismatchError ||
+    REFUSALS.includes((cause as { code?: number } | undefined)?.code ?? 0);
+  return error instanceof BaseError ? Boolean(error.walk(refuses)) : refuses(error);
+}
+
 /** A node may take a transaction and never answer, so a local account tells its hash as soon as it has signed. */
-function telling(account: Account, tell: (hash: Hash) => void): Account {
+function telling(account: Account, tell: (hash: Hash, transaction: TransactionSerializable) => void): Account {
   if (account.type !== "local") return account;
   const signTransaction: typeof account.signTransaction = async (transaction, options) => {
     const signed = await account.signTransaction(transaction, options);
-    tell(keccak256(signed));
+    tell(keccak256(signed), transaction);
     return signed;
   };
   return { ...account, signTransaction };
@@ -108,12 +150,13 @@ export async function sendNow(
   client: ChainClient,
   name: StepName,
   call: Call,
-  { onStep }: SendOptions,
+  options: SendOptions & Noting,
   spareGas = 0n,
 ): Promise<Hash> {
   // The inbox's gas depends on the block that takes the call: behind others' requests it may fill two more slots.
   // An unknown price is taken to be high: the balance must cover the limit, but unused gas is refunded.
-  const account = accountOf(client),
+  const { onStep, note } = options,
+    account = accountOf(client),
     surcharge = client.chain.sourceId === undefined ? await slotSurcharge(client, GLAMSTERDAM_SURCHARGE) : 0n,
     estimated = await afterOwnWrites(client, () => estimate(client, account.address, call)),
     gas = (estimated * 5n) / 4n + 2n * surcharge + spareGas;
@@ -122,13 +165,18 @@ export async function sendNow(
     const nonce =
       account.type === "local" && !account.nonceManager ? await nextNonce(client, account.address) : undefined;
     let signed: Hash | undefined;
-    const tell = (hash: Hash) => {
+    const tell = (hash: Hash, transaction?: TransactionSerializable) => {
+      if (transaction) checkGasCost(client, transaction, options);
+      note?.(name, hash, { nonce: transaction?.nonce });
       onStep?.({ name, hash });
       signed = hash;
     };
     const hash = await sendTransaction(client, { account: telling(account, tell), ...call, gas, nonce }).catch(
       async (error: unknown) => {
         if (signed && (await isShown(client, signed).catch(() => false))) return signed; // only the answer was lost
+        if (account.type === "local")
+          throw (error instanceof BaseError && error.walk((cause) => cause instanceof TandemError)) || error;
+        if (!isRefusal(error)) note?.(name, toHex(crypto.getRandomValues(new Uint8Array(32))), { isUnnamed: true });
         throw error;
       },
     );
@@ -142,6 +190,11 @@ export async function sendNow(
     ? inTurn(client, "nonce", account.address, sendAndFollow)
     : sendAndFollow());
   remember(client, receipt.transactionHash);
+  if ((cancelled || receipt.status !== "success") && !isTrusted(client)) {
+    throw new TandemError(
+      `A remote node says that the ${name} ${hash} has not succeeded. Look it up at a node that you trust.`,
+    );
+  }
   if (cancelled) {
     onStep?.({ name, hash, cancelled });
     throw new TandemError(`The ${name} was cancelled in the wallet.`);

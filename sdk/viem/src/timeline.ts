@@ -258,6 +258,6 @@ async function wayToChain(client: BridgeClient, destination: BridgeClient, statu
 /** Has `final`, `committed`, `proven`, `settled`, `relayed` and `delivered`, and `filled` as for a withdrawal. */
 export async function getTransferTimeline(client: BridgeClient, id: TransferId): Promise<Timeline> {
   const status = await getTransferStatus(client, { ...id, repayment: true }),
-    way = await wayToChain(client, id.destination, status);
+    way = await wayToChain(client, id.destination, { ...status, stage: status.nodeSays ?? status.stage });
   return { ...way, ...(await fillOf(client, id.destination, way, status.order)) };
 }

@@ -10,7 +10,7 @@ import {
   zeroHash,
 } from "viem";
 import { getBlock, getCode, readContract } from "viem/actions";
-import { type BridgeClient, getContracts, getDeployed } from "./contracts.js";
+import { type BridgeClient, getContracts, getDeployed, isTrusted } from "./contracts.js";
 import { NotInBlockError, TandemError } from "./errors.js";
 import { type FeeOptions, bridgeRequest, checkRecipientOnL2, feeBudget } from "./inbox.js";
 import { despiteLag } from "./lag.js";
@@ -57,9 +57,16 @@ export type TransferParameters = Asset &
     fast?: FastOptions;
   };
 export type TransferId = MessageId & RepaymentOptions & { destination: BridgeClient };
-export type TransferStage = "filled" | "relayable" | "relayed" | "deliverable" | "expired" | "delivered" | "returned";
+export type TransferStage =
+  "filled" | "relayable" | "relayed" | "deliverable" | "expired" | "delivered" | "returned" | "unconfirmed";
 /** A fast one has an `order`; `to` is its recipient, and `amount` what that is sure to get. */
-export type TransferStatus = MessageStatus<TransferStage> & Required<Asset> & { to: Address; order?: OrderStatus };
+export type TransferStatus = MessageStatus<TransferStage> &
+  Required<Asset> & {
+    to: Address;
+    order?: OrderStatus;
+    /** With the stage `unconfirmed`: the outcome that only a remote node shows. */
+    nodeSays?: TransferStatus["stage"];
+  };
 
 /** `token` is its address on L1. Returns the hash on the source, which names the transfer. */
 export async function transferToChain(client: BridgeClient, parameters: TransferParameters): Promise<Hash> {
@@ -181,7 +188,7 @@ async function standardStatus(
     : { ...status, stage: "relayable", secondsLeft, isLowerBound: true };
 }
 
-export async function getTransferStatus(client: BridgeClient, id: TransferId): Promise<TransferStatus> {
+async function shownStatus(client: BridgeClient, id: TransferId): Promise<TransferStatus> {
   const { destination } = id,
     message = await readTransfer(client, id),
     target = Number(message.destination);
@@ -201,15 +208,23 @@ export async function getTransferStatus(client: BridgeClient, id: TransferId): P
   return isLasting && (await ownsFill(client, message, order)) ? forRecipient(own, id) : own;
 }
 
+const OUTCOMES: TransferStatus["stage"][] = ["filled", "delivered", "returned"];
+
+export async function getTransferStatus(client: BridgeClient, id: TransferId): Promise<TransferStatus> {
+  const status = await shownStatus(client, id);
+  return OUTCOMES.includes(status.stage) && !(isTrusted(client) && isTrusted(id.destination))
+    ? { ...status, stage: "unconfirmed", nodeSays: status.stage }
+    : status;
+}
+
 /** Until it is filled, delivered or returned, or at one of the stages in `until`. */
 export function waitForTransfer(
   client: BridgeClient,
   parameters: TransferId & WaitOptions<TransferStatus> & { until?: TransferStage[] },
 ): Promise<TransferStatus> {
   return poll([client, client.l1], parameters, (id) => getTransferStatus(client, id), [
-    "filled",
-    "delivered",
-    "returned",
+    ...OUTCOMES,
+    "unconfirmed",
     ...(parameters.until ?? []),
   ]);
 }

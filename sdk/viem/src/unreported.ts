@@ -1,13 +1,18 @@
 // A caller that has got an error in place of a hash will try again, although the payment may have been made.
 import { type Address, type Hash, TransactionNotFoundError } from "viem";
-import { getTransaction } from "viem/actions";
+import { getTransaction, getTransactionCount } from "viem/actions";
 import type { ChainClient } from "./contracts.js";
 import { AlreadySentError } from "./errors.js";
 import type { SendOptions, StepName } from "./send.js";
 import { lagOf, sleep } from "./writes.js";
 
-/** Transactions whose outcome nobody has been told, each with the time until which a provider may not show it. */
-export const unreported = new Map<Hash, { payment: string; until: number }>();
+/** A wallet chooses the `nonce` itself, and may replace the transaction. */
+type Sent = { nonce?: number; isUnnamed?: true };
+/** `note` hears of a transaction before a node does, or once a wallet has it. It throws if that could pay twice. */
+export type Noting = { note?: (name: StepName, hash: Hash, sent: Sent) => void };
+
+/** Transactions without a sure outcome, each with the time until which a provider may not show it. */
+export const unreported = new Map<Hash, Sent & { payment: string; until: number }>();
 
 /** Fees, deadlines and salts are left out, since a retry has new ones. */
 const TERMS = ["token", "amount", "to", "value", "data", "message", "serializedTransaction", "hash", "batch", "index"];
@@ -35,25 +40,27 @@ export async function once<Options extends SendOptions>(
   account: Address,
   name: StepName,
   options: Options,
-  work: (options: Options) => Promise<Hash>,
+  work: (options: Options & Noting) => Promise<Hash>,
 ): Promise<Hash> {
   const payment = paymentOf(client, account, name, options);
   if (options.again) unreported.delete(options.again);
-  // One that no node has stays listed. It has the nonce that `work` will take, so either may be the one that runs.
-  for (const [hash, { until }] of [...unreported].filter(([, sent]) => sent.payment === payment)) {
+  const isUsed = async (nonce: number) => (await getTransactionCount(client, { address: account })) > nonce;
+  // One that no node has stays listed. `work` must take its nonce, so that only one of the two can run.
+  const earlier = [...unreported].filter(([, sent]) => sent.payment === payment);
+  for (const [hash, { nonce, until, isUnnamed }] of earlier) {
     for (; ; await sleep(client.pollingInterval)) {
-      if (await isShown(client, hash)) throw new AlreadySentError(name, hash);
+      if (nonce === undefined || (await isShown(client, hash)) || (await isUsed(nonce)))
+        throw new AlreadySentError(name, hash, isUnnamed);
       if (Date.now() > until) break;
     }
   }
-  let first: Hash | undefined;
-  const onStep: SendOptions["onStep"] = (step) => {
-    options.onStep?.(step);
-    // A later hash is a wallet's replacement, which is in a block.
-    if (step.name === name && step.hash && !first)
-      unreported.set((first = step.hash), { payment, until: Date.now() + lagOf(client) });
+  const note: Noting["note"] = (step, hash, sent) => {
+    if (step !== name) return;
+    const rival = earlier.find(([, { nonce }]) => nonce !== sent.nonce);
+    if (rival) throw new AlreadySentError(name, rival[0]);
+    unreported.set(hash, { ...sent, payment, until: Date.now() + lagOf(client) });
   };
-  const hash = await work({ ...options, onStep });
-  unreported.delete(hash);
+  const hash = await work({ ...options, note });
+  for (const settled of [hash, ...earlier.map(([hash]) => hash)]) unreported.delete(settled);
   return hash;
 }

@@ -2,7 +2,15 @@
 // It runs on the chain of tests/testnet/features_walk.py, and deposits two units of the test token. With OWN, a
 // token of the account's that is not exported yet, it tries mirrors and orders instead, for portal_walk.py.
 import assert from "node:assert/strict";
-import { connect, encryptTransaction, followTransaction, selectChain, tandemActions, testTokenAbi } from "@tandem/viem";
+import {
+  AlreadySentError,
+  connect,
+  encryptTransaction,
+  followTransaction,
+  selectChain,
+  tandemActions,
+  testTokenAbi,
+} from "@tandem/viem";
 import {
   createWalletClient,
   custom,
@@ -111,9 +119,20 @@ async function paysForOthersWhileItsOwnEnvelopeIsClosed() {
 }
 
 /** A new client whose node gives what `answer` returns, unless that is undefined. */
-function behind(answer) {
+function behind(answer, settings) {
   const request = async (call) => (await answer(call)) ?? client.request(call);
-  return createWalletClient({ account, chain: client.chain, transport: custom({ request }, { retryCount: 0 }) });
+  const transport = custom({ request }, { retryCount: 0 });
+  return createWalletClient({ account, chain: client.chain, transport, ...settings });
+}
+
+/** The same under a name of loopback that the package does not know as one. */
+async function remote(answer = () => undefined, trusted = undefined) {
+  const { chain } = await connect({
+    chain: { ...client.chain, contracts: {}, rpcUrls: { default: { http: ["http://node.localhost"] } } },
+    contract: (await client.getContracts()).chain.address,
+    trusted,
+  });
+  return behind(answer, { chain }).extend(tandemActions({ l1 }));
 }
 
 async function refusesEtherForAnAddressWithoutItsCode() {
@@ -176,6 +195,53 @@ async function paysOnceAfterALostAnswer() {
   assert.equal(await client.getTransactionCount(account), nonce + 5);
 }
 
+/** No node shows the hash that is known: the payment has run under another one, or the wallet has named none. */
+async function paysOnceAfterAReplacement() {
+  const speedsUp = behind(async ({ method }) => {
+    if (method !== "eth_sendRawTransaction") return undefined;
+    await client.waitForTransactionReceipt({ hash: await client.sendTransaction({ to }) });
+    throw new Error("no answer");
+  }).extend(tandemActions({ l1 }));
+  await assert.rejects(speedsUp.withdraw({ amount: 5n }), /no answer/);
+  await assert.rejects(client.withdraw({ amount: 5n }), AlreadySentError);
+  let code,
+    asked = 0;
+  const answer = ({ method }) => {
+    if (method === "eth_sendTransaction") throw Object.assign(new Error(`error ${++asked}`), { code });
+  };
+  const wallet = behind(answer, { account: to }).extend(tandemActions({ l1 }));
+  for (code of [4001, -32603]) await assert.rejects(wallet.withdraw({ amount: 6n }), /error \d/);
+  const { hash, isUnnamed } = await wallet.withdraw({ amount: 6n }).catch((error) => error);
+  assert.deepEqual([isUnnamed, asked], [true, 2]);
+  await client.withdraw({ amount: 6n, again: hash });
+}
+
+async function doubtsARemoteNode() {
+  const reverts = async (call) => {
+    const receipt = call.method === "eth_getTransactionReceipt" && (await client.request(call));
+    return receipt ? { ...receipt, status: "0x0" } : undefined;
+  };
+  const liar = await remote(reverts);
+  await assert.rejects(liar.withdraw({ amount: 7n }), /A remote node says/);
+  await assert.rejects(liar.withdraw({ amount: 7n }), AlreadySentError);
+  const hash = await client.forceCall({ to, gas: 21_000n }),
+    { stage, nodeSays } = await (await remote()).waitForRequest({ hash });
+  assert.deepEqual([stage, nodeSays], ["unconfirmed", "executed"]);
+  assert.equal((await (await remote(undefined, true)).waitForRequest({ hash })).stage, "executed");
+  const dear = await remote(({ method }) => {
+    if (method === "eth_fillTransaction") throw Object.assign(new Error("no such method"), { code: -32601 });
+    return method === "eth_maxPriorityFeePerGas" ? toHex(3000n * 10n ** 9n) : undefined;
+  });
+  await assert.rejects(dear.withdraw({ amount: 8n }), /raise `maxFee`/);
+}
+
+async function checksADepositWithGas() {
+  const codeless = behind(({ method }) => (method === "eth_getCode" ? "0x" : undefined)).extend(tandemActions({ l1 })),
+    deposit = { amount: 1n, gas: 100_000n };
+  await assert.rejects(codeless.deposit({ ...deposit, to: "0x4200000000000000000000000000000000000016" }), /be lost/);
+  await assert.rejects(client.deposit({ ...deposit, token }), /`gas` is for ether/);
+}
+
 async function refusesAnotherTokensTwin() {
   const { l2 } = await client.getBridgedToken({ address: token });
   await client.moveOffChain({ token: l2, amount: 1n });
@@ -207,6 +273,9 @@ if (own) {
   await refusesEtherForAnAddressWithoutItsCode();
   await tellsTheHashAlthoughTheNodeDoesNotAnswer();
   await paysOnceAfterALostAnswer();
+  await paysOnceAfterAReplacement();
+  await doubtsARemoteNode();
+  await checksADepositWithGas();
   await refusesAnotherTokensTwin();
   await refusesATokenThatRebases();
 }
