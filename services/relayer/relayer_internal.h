@@ -12,6 +12,12 @@
 /* A message of 141 + 1,024 bytes with its proof, and a relay's batch numbers. */
 #define RELAYER_CALLDATA_BYTES 4096u
 
+/* Requests on L1 that had the same purpose. */
+struct relayer_repeats {
+    uint32_t count;
+    uint64_t due_ms; /* of the next one */
+};
+
 /* A final transfer to one of the relayer's chains that is neither delivered nor returned. */
 struct relayer_item {
     uint64_t batch, index, deadline;
@@ -29,6 +35,7 @@ struct relayer_item {
     uint32_t tries;   /* to deliver it */
     uint64_t due_ms;  /* of the next one */
     uint64_t read_ms; /* when the scan found it */
+    struct relayer_repeats relays;
 };
 
 /* The account's transactions on a layer. */
@@ -54,6 +61,7 @@ struct relayer_chain {
     bool has_bridge, introduced, has_introduction;
     uint64_t introduction_batch, introduction_index;
     uint32_t announced; /* bit i: chain i is a destination here */
+    struct relayer_repeats announcements[NODE_RELAYER_CHAINS_MAX];
     /* The scan of its final batches. */
     bool scanning;
     char path[NODE_PATH_BYTES];   /* of the file with `saved` */

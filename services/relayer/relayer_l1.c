@@ -12,6 +12,10 @@
 #define STALL_MS 3600000u
 /* A relay may have to wait for the one before it, and each takes up to half an hour to arrive. */
 #define DEADLINE_MARGIN_S 7200u
+/* A request that shows no effect is repeated at once, since it may have lost a race on L1, then
+ * after this time, and then after twice as long each time: 17 fees in a year. */
+#define REPEAT_MS UINT64_C(1200000)
+#define REPEAT_DOUBLINGS_MAX 20u
 #define UNKNOWN UINT64_MAX
 
 static void note(struct relayer *r, const char *message, const struct relayer_chain *chain,
@@ -66,6 +70,24 @@ static bool send(struct relayer *r, enum relayer_act act, struct relayer_chain *
         return false;
     return refusal[0] != '\0' && layer_fail(&r->base.l1, "%s for %s is refused: %s",
                                             RELAYER_ACT_NAMES[act], on->at.name, refusal);
+}
+
+static void count_request(struct relayer_repeats *repeats)
+{
+    if (repeats->count > 0)
+        repeats->due_ms = layer_now_ms() + (REPEAT_MS << (repeats->count - 1u));
+    repeats->count += repeats->count <= REPEAT_DOUBLINGS_MAX ? 1u : 0u;
+}
+
+/* Only the node of `on` says that a request is needed again, and each one costs a fee. */
+static bool is_due(struct relayer_chain *on, enum relayer_act act,
+                   const struct relayer_repeats *repeats)
+{
+    return layer_now_ms() >= repeats->due_ms ||
+           layer_fail(&on->at,
+                      "its node shows no effect of %" PRIu32 " requests to %s, so the next one "
+                      "waits; compare it with another node",
+                      repeats->count, RELAYER_ACT_NAMES[act]);
 }
 
 /* The count of requests is read once, with all of the account's transactions final, so that other
@@ -145,11 +167,14 @@ static void announce(struct relayer *r, struct relayer_chain *on, uint32_t index
                     abi_l2_bridge_announced(r->chains[index].at.id, &announced)))
         return;
     abi_bridge_announce(&w, on->at.id, r->chains[index].at.id);
-    if (announced)
+    if (announced) {
         on->announced |= 1u << index;
-    else if (fee_of(r, on, abi_bridge_deposit_gas, ANNOUNCEMENT_BYTES, 1, &fee) &&
-             send(r, RELAYER_ANNOUNCE, on, &w, fee))
+    } else if (is_due(on, RELAYER_ANNOUNCE, &on->announcements[index]) &&
+               fee_of(r, on, abi_bridge_deposit_gas, ANNOUNCEMENT_BYTES, 1, &fee) &&
+               send(r, RELAYER_ANNOUNCE, on, &w, fee)) {
+        count_request(&on->announcements[index]);
         note(r, "announcing a destination", on, &r->chains[index]);
+    }
 }
 
 /* ---- relays */
@@ -188,6 +213,9 @@ static bool relay_from(struct relayer *r, struct relayer_chain *source, uint32_t
     abi_bridge_relay(&w, message.abi, batches, count);
     if (!send(r, RELAYER_RELAY, destination, &w, fee))
         return false;
+    for (uint32_t i = first; i < end; i++)
+        if (same_route(last, &source->items[i]) && layer_now_ms() >= source->items[i].relays.due_ms)
+            count_request(&source->items[i].relays);
     note(r, "relaying transfers", source, destination);
     *behind = end;
     return true;
@@ -242,6 +270,12 @@ static void relay_routes(struct relayer *r, struct relayer_chain *source, uint32
             return;
         if (item->stage != RELAYER_UNRELAYED) {
             r->busy = true;
+            continue;
+        }
+        if (!is_due(&r->chains[destination], RELAYER_RELAY, &item->relays)) {
+            for (uint32_t k = i; k < source->count; k++)
+                taken[k] = taken[k] || (same_route(item, &source->items[k]) &&
+                                        layer_now_ms() < source->items[k].relays.due_ms);
             continue;
         }
         uint32_t end;

@@ -153,6 +153,10 @@ static void relay(const struct world_transfer *t, const uint8_t *data)
 
 static void execute(uint32_t layer, const uint8_t *data)
 {
+    if (is_call(data, ABI_BRIDGE_ANNOUNCE.signature)) {
+        world.announcements++;
+        return;
+    }
     struct world_transfer *t = message_of(data);
     world.transactions++;
     if (!passes(layer, data)) {
@@ -171,6 +175,9 @@ static uint64_t view(uint32_t layer, const struct td_addr *to, const uint8_t *da
     const uint64_t chain = to->b[TD_ADDR_BYTES - 1u];
     if (is_call(data, "outcome(uint64,uint64,uint64)"))
         return transfer_at(word_at(data, 0), word_at(data, 1), word_at(data, 2))->outcome;
+    if (world.denies[layer] &&
+        (is_call(data, "roots(uint64,uint64)") || is_call(data, "announced(uint64)")))
+        return 0;
     if (is_call(data, "roots(uint64,uint64)"))
         return w.arrived[word_at(data, 0)][layer].roots[word_at(data, 1)];
     if (is_call(data, "relayed(uint64,address)"))
@@ -298,6 +305,10 @@ enum td_error fake_node_l1_read_status(const struct node_l1_at *at, const struct
 enum td_error fake_l1_rpc_estimate(struct l1_rpc *r, const struct l1_rpc_call *call,
                                    const struct l1_head *at, struct l1_estimate *out)
 {
+    if (is_call(call->data.ptr, ABI_BRIDGE_ANNOUNCE.signature)) {
+        *out = (struct l1_estimate){.result = L1_ESTIMATE_OK, .gas = 100000u};
+        return reach(r);
+    }
     const struct world_transfer *t = message_of(call->data.ptr);
     const bool delivers = is_call(call->data.ptr, ABI_L2_BRIDGE_DELIVER.signature);
     (void)at;

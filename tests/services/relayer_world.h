@@ -32,12 +32,13 @@ struct world_transfer {
 struct world {
     uint64_t now_s;
     bool silent[1 + WORLD_CHAINS], halted[1 + WORLD_CHAINS];
-    bool frozen;              /* endpoints answer with one block for ever */
-    void (*each_round)(void); /* or NULL */
+    bool denies[1 + WORLD_CHAINS]; /* that it has any root or announcement */
+    bool frozen;                   /* endpoints answer with one block for ever */
+    void (*each_round)(void);      /* or NULL */
     uint32_t count;
     struct world_transfer transfers[WORLD_TRANSFERS_MAX];
     /* Counts. */
-    uint32_t relays, roots_most, transactions;
+    uint32_t relays, announcements, roots_most, transactions;
     uint32_t wasted;           /* transactions that reverted or changed nothing */
     uint64_t first_batch;      /* the lowest of chain 1 that the last run has listed */
     uint64_t delivery_gas_max; /* that the sender was given with the last one */

@@ -274,6 +274,20 @@ Test(relayer, a_chain_that_consumes_no_requests_is_reported)
     cr_expect(world_delivered() == 1 && world.relays == 1);
 }
 
+Test(relayer, a_node_that_denies_what_was_requested_costs_few_fees)
+{
+    SEND(2, 1, 2, .token = 0);
+    const struct world_transfer *other = SEND(1, 1, 3, .token = 0);
+    world_finalize(1);
+    world.denies[2] = true;
+    cr_assert_eq(world_relay(8u * HOUR, NULL, NULL), 0);
+    cr_expect(logged("T4050") && logged("shows no effect"), "%s", world.log);
+    cr_expect_eq(other->outcome, WORLD_DELIVERED);
+    cr_expect(world.relays > 3 && world.relays <= 7, "%u relays", world.relays);
+    cr_expect(world.announcements > 4 && world.announcements <= 12, "%u announcements",
+              world.announcements);
+}
+
 Test(relayer, an_endpoint_that_answers_with_an_old_head_is_reported)
 {
     run(HOUR);
