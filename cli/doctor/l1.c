@@ -218,7 +218,8 @@ static void check_sole(struct doctor *d)
     const int64_t quorum = node_config_number(&d->cli.config, NODE_OPT_L1_QUORUM);
     const bool sole = d->genesis->profile == NODE_PROFILE_SINGLE ||
                       (self != NULL && self->member.stake >= d->genesis->set.quorum);
-    if (sole && (quorum == 1 || node_config_count(&d->cli.config, NODE_OPT_L1_ENDPOINTS) == 1))
+    if (sole && doctor_has_l1(d) &&
+        (quorum == 1 || node_config_count(&d->cli.config, NODE_OPT_L1_ENDPOINTS) == 1))
         doctor_say(d, "L1 quorum", DOCTOR_WARN,
                    "one endpoint alone can make this sole sequencer sign a false deposit, which L1 "
                    "never takes: name three in l1.endpoints, and leave l1.quorum at 0");
@@ -269,7 +270,7 @@ void doctor_check_l1(struct doctor *d)
         doctor_say(
             d, "L1 finality", DOCTOR_WARN,
             "l1.confirmations = \"latest\": a reorg on L1 can undo what this node relied on");
-    if (doctor_has_l1(d) && !d->genesis->development && d->has_key)
+    if (d->genesis != NULL && !d->genesis->development && d->has_key)
         check_sole(d);
     if (doctor_has_l1(d) && !d->genesis->development && d->validator)
         check_bound(d, answers ? rpc : NULL);

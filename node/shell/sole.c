@@ -18,7 +18,6 @@ struct shell_sole {
     int64_t warn_ns;
     int64_t patient_ns;    /* until when a replaced guard waits for L1's answer */
     uint64_t remote_voted; /* height of the last vote of a remote signer, when it attached */
-    bool remote_is_new;    /* its guard then replaced a lost one */
     uint64_t start_voted;  /* that of this key's last vote when it began to sign, at start_ns */
     int64_t start_ns;
     uint64_t lost_epoch; /* of the guard's vote, if the database was in an earlier one; else 0 */
@@ -111,19 +110,10 @@ static const struct shell_peer *follower(const struct node_shell *s, const uint8
     return NULL;
 }
 
-/* A restored home looks whole from inside, and L1 is minutes behind.  One that has lost its blocks
- * with its guard looks like a new chain's. */
-static bool needs_follower(const struct node_shell *s)
-{
-    const struct node_genesis *g = s->o.genesis;
-    const bool has_lost_guard = s->remote != NULL ? s->sole->remote_is_new : s->given.replaces_lost;
-    return !g->development &&
-           (g->profile == NODE_PROFILE_SINGLE || !td_addr_is_zero(&g->contract) || has_lost_guard);
-}
-
+/* A restored home looks whole from inside, and L1, if there is one, is minutes behind. */
 static bool followers_agree(struct node_shell *s, uint64_t head)
 {
-    if (s->o.follower_count == 0 && needs_follower(s)) {
+    if (s->o.follower_count == 0 && !s->o.genesis->development) {
         (void)snprintf(s->sole->why, sizeof s->sole->why,
                        "sequencer.followers is empty, and only a follower can tell that this home "
                        "is no old copy");
@@ -239,7 +229,6 @@ void shell_sole_attached(struct node_shell *s, const struct bft_guard *guard)
     if (s->sole == NULL)
         return;
     s->sole->remote_voted = last_vote(guard);
-    s->sole->remote_is_new = guard->replaces_lost;
 }
 
 const char *shell_sole_obstacle(const struct node_shell *s)

@@ -44,7 +44,7 @@ class Case(unittest.TestCase):
     def found_alone(self, *settings):
         """The home `v` of a chain's only validator, ready to start; returns the address of its status page."""
         servers = ports.listening()
-        self.assertExit(0, *NEW, "--no-l1", "blockIntervalMs=100", *settings)
+        self.assertExit(0, *NEW, "--profile", "development", "--no-l1", "blockIntervalMs=100", *settings)
         self.register("v", *ports.flags(servers), "--storage.min_free_bytes=0", "--prover.mode=off")
         self.assertExit(0, "genesis", "add-validator", "v/registration.json")
         self.assertExit(0, "init", "--home", "v", "--genesis", "genesis.json")

@@ -280,12 +280,11 @@ Test(sequencer, an_old_backup_signs_nothing_even_after_it_has_synced)
     cr_expect(after.vote.height == before.vote.height && after.vote.round == before.vote.round);
 }
 
-Test(sequencer, without_an_l1_a_lost_guard_does_not_begin_the_chain_anew)
+Test(sequencer, without_an_l1_or_the_profile_it_needs_a_follower_too)
 {
     init();
     bed.genesis->development = false;
     bed.genesis->contract = (struct td_addr){};
-    bed.node[0].lost_guard = true;
     shell_bed_start(&bed, 0);
     cr_expect(refuses("sequencer.followers is empty"));
 }
