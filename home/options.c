@@ -173,8 +173,46 @@ static bool is_flag(struct cursor *c, const char *name, bool valued, const char 
     return true;
 }
 
+/* Whoever repeats the flag of a list means to add to it.  An empty one clears it on purpose. */
+static int check_repeat(const struct node_cli *cli, FILE *err, const char *name,
+                        const char *earlier, const char *value)
+{
+    return earlier == NULL || earlier[0] == '\0' || value[0] == '\0' || strcmp(earlier, value) == 0
+               ? NODE_EXIT_OK
+               : mistake(cli, err,
+                         "--%s is given twice; give it once, with commas between its values", name);
+}
+
+static bool is_list_setting(const char *name)
+{
+    for (enum node_option option = 0; option < NODE_OPTIONS_COUNT; option++) {
+        const struct node_option_info *info = node_option_info(option);
+        const size_t len = strlen(info->section);
+        if (strncmp(name, info->section, len) == 0 && name[len] == '.' &&
+            strcmp(name + len + 1, info->key) == 0)
+            return info->list;
+    }
+    return false;
+}
+
+static bool is_list_flag(const char *usage, const char *name)
+{
+    for (const char *at = usage; (at = strstr(at, name)) != NULL;) {
+        at += strlen(name);
+        const size_t len = *at == ' ' ? strcspn(at + 1, ", \n") : 0;
+        if (strncmp(at, " LIST", 5) == 0 ||
+            (len > 0 && at[1 + len] == ',' && !isspace((unsigned char)at[2 + len])))
+            return true;
+    }
+    return false;
+}
+
 static int add_setting(struct node_cli *cli, FILE *err, const char *name, const char *value)
 {
+    for (size_t i = 0; i < cli->setting_count; i++)
+        if (strcmp(cli->settings[i].name, name) == 0 && is_list_setting(name) &&
+            check_repeat(cli, err, name, cli->settings[i].value, value) != NODE_EXIT_OK)
+            return NODE_EXIT_USAGE;
     if (cli->setting_count == NODE_CLI_SETTINGS_MAX)
         return mistake(cli, err, "more than %u options; put them into tandem.toml",
                        NODE_CLI_SETTINGS_MAX);
@@ -248,6 +286,9 @@ static int take_own(struct node_cli *cli, FILE *err, struct cursor *c, bool *tak
             *f->seen = true;
         else if (value == NULL)
             return mistake(cli, err, "a value is missing after %s", word);
+        else if (is_list_flag(cli->spec->usage, f->name) &&
+                 check_repeat(cli, err, f->name + 2, *f->value, value) != NODE_EXIT_OK)
+            return NODE_EXIT_USAGE;
         else
             *f->value = value;
         return NODE_EXIT_OK;
@@ -266,12 +307,12 @@ static int set_path(struct node_cli *cli, FILE *err, char out[NODE_PATH_BYTES], 
     return NODE_EXIT_OK;
 }
 
-static bool has_flag(const struct node_cli_spec *spec, const char *name)
+static const struct node_cli_flag *find_flag(const struct node_cli_spec *spec, const char *name)
 {
     for (size_t i = 0; i < spec->flag_count; i++)
         if (strcmp(spec->flags[i].name, name) == 0)
-            return true;
-    return false;
+            return &spec->flags[i];
+    return NULL;
 }
 
 static int take_global(struct node_cli *cli, FILE *err, struct cursor *c, bool *taken)
@@ -290,7 +331,7 @@ static int take_global(struct node_cli *cli, FILE *err, struct cursor *c, bool *
     } else if (is_flag(c, "--home", true, &value) || is_flag(c, "--node.home", true, &value)) {
         cli->home_given = true;
         return set_path(cli, err, cli->home, "--home", value);
-    } else if (has_flag(cli->spec, "--sender") &&
+    } else if (find_flag(cli->spec, "--sender") != NULL &&
                is_flag(c, "--sender-password-file", true, &value)) {
         cli->sender_password = value;
         if (value == NULL)
@@ -405,11 +446,19 @@ int node_cli_parse(struct node_cli *cli, const struct node_cli_spec *spec, FILE 
         fprintf(
             out,
             "%s\n\nEverywhere: --home DIR, --config FILE, --log-level L, --log-format text|json, "
-            "--json, --no-color,\n-v, and --section.key=VALUE for every option of `tandem config "
+            "%s--no-color,\n-v, and --section.key=VALUE for every option of `tandem config "
             "defaults`.\n",
-            spec->usage);
+            spec->usage, spec->prints_json ? "--json, " : "");
         return NODE_EXIT_OK;
     }
+    if (cli->json && !spec->prints_json)
+        return mistake(cli, err, "unknown option \"--json\": this command has no result in JSON");
+    /* A command with --deployer makes a key with that password. */
+    if (cli->sender_password != NULL && *find_flag(spec, "--sender")->value == NULL &&
+        find_flag(spec, "--deployer") == NULL)
+        return mistake(
+            cli, err,
+            "--sender-password-file needs --sender; the home's keystore has l1.password_file");
     if (cli->word_count < spec->words_min)
         return mistake(cli, err, "an argument is missing");
     return place(cli, err);

@@ -4,9 +4,10 @@
  *     argv ──▶ parse ──▶ switches, values, words      (a mistake: usage on `err`, exit 64)
  *                 └────▶ load ──▶ defaults < tandem.toml < TANDEM_… < --section.key   (exit 66, 78)
  *
- * 1. Global everywhere: --home DIR, --config FILE, --log-level L, --log-format F, --json,
+ * 1. Global everywhere: --home DIR, --config FILE, --log-level L, --log-format F,
  *    --no-color, -v, --help.  Every option of common/config/options.h is --section.key VALUE or
- *    --section.key=VALUE.
+ *    --section.key=VALUE.  A later flag overrides an earlier one, except that a list is given
+ *    once.  A command's flag takes a list if its usage has "FLAG LIST", or a comma in its value.
  * 2. HOME is --home (or --node.home), TANDEM_HOME, node.home of the file, ~/.tandem: the first that
  *    there is.  The file is --config, TANDEM_CONFIG, or HOME/tandem.toml, which may be absent.
  *    Where ~/.tandem does not exist and a named file lies in a home, HOME is that one.
@@ -41,6 +42,7 @@ struct node_cli_spec {
     const struct node_cli_flag *flags;
     size_t flag_count;
     size_t words_min, words_max; /* at most NODE_CLI_WORDS_MAX */
+    bool prints_json;            /* else --json is refused */
 };
 
 struct node_cli {

@@ -1,4 +1,7 @@
 /* Ether and tokens, and their amounts as people write them. */
+#include <string.h>
+#include <strings.h>
+
 #include "cli/bridge/bridge_internal.h"
 #include "home/argument.h"
 
@@ -22,22 +25,23 @@ const char *bridge_amount_print(char out[BRIDGE_AMOUNT_BYTES], const struct brid
 
 bool bridge_asset_read(struct l1_session *s, struct bridge_asset *out)
 {
-    struct l1_rpc *rpc = out->on_l2 ? s->l2 : s->l1;
+    const bool by_original = !td_addr_is_zero(&out->original) && !bridge_trusts_nodes(s);
+    const struct td_addr *token = by_original ? &out->original : &out->token;
+    struct l1_rpc *rpc = out->on_l2 && !by_original ? s->l2 : s->l1;
     struct td_hash word;
     struct td_bytes symbol;
     uint8_t decimals;
     bool known;
     if (td_addr_is_zero(&out->token))
         return true;
-    if (!session_try_call(s, rpc, L1_LATEST, &out->token, abi_erc20_decimals(&decimals), &known))
+    if (!session_try_call(s, rpc, L1_LATEST, token, abi_erc20_decimals(&decimals), &known))
         return false;
     out->decimals = known ? decimals : DECIMALS_DEFAULT;
-    if (!session_try_call(s, rpc, L1_LATEST, &out->token,
-                          abi_erc20_symbol(&symbol, L1_ABI_ROOM(word.b)), &known))
+    if (!session_try_call(s, rpc, L1_LATEST, token, abi_erc20_symbol(&symbol, L1_ABI_ROOM(word.b)),
+                          &known))
         return false;
     if (!known) {
-        if (!session_try_call(s, rpc, L1_LATEST, &out->token, abi_early_token_symbol(&word),
-                              &known))
+        if (!session_try_call(s, rpc, L1_LATEST, token, abi_early_token_symbol(&word), &known))
             return false;
         symbol = td_bytes_of(word.b, known ? sizeof word.b : 0);
     }
@@ -58,13 +62,18 @@ bool bridge_asset_options(struct l1_session *s, struct bridge_asset *asset, stru
 bool bridge_amount_option(struct l1_session *s, const struct bridge_asset *asset,
                           struct td_wei *amount)
 {
-    const char *why = bridge_amount_parse(amount, asset, bridge_options(s)->argument);
+    const char *text = bridge_options(s)->argument;
+    if (asset->on_l2 && !td_addr_is_zero(&asset->token) && td_addr_is_zero(&asset->original) &&
+        !bridge_trusts_nodes(s) && strcasecmp(text + strspn(text, "0123456789. "), "wei") != 0)
+        return session_fail(s, NODE_EXIT_USAGE,
+                            "a remote node is not trusted to name the token's decimals\nGive the "
+                            "amount in its smallest unit, as 125wei, or add --trust-nodes");
+    const char *why = bridge_amount_parse(amount, asset, text);
     if (why == NULL && td_addr_is_zero(&asset->token))
-        node_cli_warn_of_dust(s->cli, s->err, "the amount", bridge_options(s)->argument, amount);
+        node_cli_warn_of_dust(s->cli, s->err, "the amount", text, amount);
     if (why == NULL && td_wei_is_zero(amount))
         why = "is zero";
-    return why == NULL || session_fail(s, NODE_EXIT_USAGE, "the amount \"%.80s\" %s",
-                                       bridge_options(s)->argument, why);
+    return why == NULL || session_fail(s, NODE_EXIT_USAGE, "the amount \"%.80s\" %s", text, why);
 }
 
 bool bridge_asset_covers(struct l1_session *s, const struct bridge_asset *asset, const char *where,

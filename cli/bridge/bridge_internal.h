@@ -33,6 +33,7 @@ struct bridge_asset {
     uint32_t decimals;
     char symbol[BRIDGE_SYMBOL_BYTES]; /* printable ASCII */
     bool on_l2;                       /* `token` is an address there instead */
+    struct td_addr original; /* then: a token of L1 that is sure to have its decimals, or zero */
 };
 
 /* Decimals and symbol of out->token. */

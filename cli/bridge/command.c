@@ -10,7 +10,7 @@
     "  --l1 URL, --rpc URL  a node of L1 and one of L2; else those of the home\n"                  \
     "  --contract ADDR  the chain on L1; else that of the home, or of an L2 node on loopback\n"    \
     "  --gas-limit N    of a request's call on L2; else it is estimated\n"                         \
-    "  --max-fee AMOUNT the most that a request may cost (0.05ether)\n"                            \
+    "  --max-fee AMOUNT the most for a request, and for gas at a remote node (0.05ether)\n"        \
     "  --trust-nodes    take remote nodes' word for an outcome; else it is unconfirmed\n"          \
     "  --no-wait        wait only for this command's own transaction\n"                            \
     "  --again HASH     pay once more, after an earlier run has sent HASH and not reported it\n\n" \
@@ -21,7 +21,8 @@
     "  --fast           a filler pays the recipient at once, for a fee out of AMOUNT\n"            \
     "  --filler URL     take this filler's offer; else the best of portal.fillers\n"               \
     "  --fee AMOUNT     offer this fee, and ask no filler\n"                                       \
-    "  --max-fee AMOUNT with --fast, the most that an offer may take (1% of AMOUNT)\n"
+    "  --max-fee AMOUNT with --fast, the most that an offer may take (1% of AMOUNT); else as\n"    \
+    "                   for `tandem bridge`\n"
 
 #define TRUST                                                                                      \
     "  --trust-recipient  pay a contract that is missing where the money arrives, or that must\n"  \
@@ -99,7 +100,8 @@ static const char VOLITION_USAGE[] =
     "  in   move ether (1.5ether) or tokens (12.5) on L2 into their off-chain twin\n"
     "  out  move them back to the ordinary balance\n\n"
     "  --token ADDR     an ERC-20 token, by its address on L1 or L2; else ether\n" TRUST_TOKEN
-    "  --sender, --l1, --rpc, --contract, --trust-nodes, --again  as for `tandem bridge`";
+    "  --sender, --l1, --rpc, --contract, --trust-nodes, --max-fee, --again  as for `tandem "
+    "bridge`";
 
 /* Flags beyond the first COMMON_FLAGS are named in `flags`. */
 #define COMMON_FLAGS 7u
@@ -122,11 +124,13 @@ static const struct {
                               1},
     [NODE_BRIDGE_DELIVER] = {"bridge deliver", DELIVER_USAGE, "--max-fee --destination-rpc", 1},
     [NODE_BRIDGE_EXPORT] = {"bridge export", LOCKBOX_USAGE, "--token --max-fee", 0},
-    [NODE_BRIDGE_WRAP] = {"bridge wrap", LOCKBOX_USAGE, "--token --again --trust-token", 1},
-    [NODE_BRIDGE_UNWRAP] = {"bridge unwrap", LOCKBOX_USAGE, "--token --again", 1},
+    [NODE_BRIDGE_WRAP] = {"bridge wrap", LOCKBOX_USAGE, "--token --max-fee --again --trust-token",
+                          1},
+    [NODE_BRIDGE_UNWRAP] = {"bridge unwrap", LOCKBOX_USAGE, "--token --max-fee --again", 1},
     [NODE_BRIDGE_FORCE] = {"force", FORCE_USAGE, "--value --data --gas-limit --max-fee --again", 0},
-    [NODE_VOLITION_IN] = {"volition in", VOLITION_USAGE, "--token --again --trust-token", 1},
-    [NODE_VOLITION_OUT] = {"volition out", VOLITION_USAGE, "--token --again", 1},
+    [NODE_VOLITION_IN] = {"volition in", VOLITION_USAGE, "--token --max-fee --again --trust-token",
+                          1},
+    [NODE_VOLITION_OUT] = {"volition out", VOLITION_USAGE, "--token --max-fee --again", 1},
 };
 
 static int dispatch(enum node_bridge_command command, FILE *out, FILE *err, int argc, char **argv)
@@ -157,6 +161,7 @@ static int dispatch(enum node_bridge_command command, FILE *out, FILE *err, int 
                                     {"--trust-token", &o.trust_token, NULL},
                                     {"--again", NULL, &o.session.again}};
     struct node_cli_spec spec = {.command = COMMANDS[command].name,
+                                 .prints_json = true,
                                  .usage = COMMANDS[command].usage,
                                  .flags = flags,
                                  .flag_count = COMMON_FLAGS,

@@ -70,6 +70,9 @@ static bool read_token_option(struct l1_session *s, struct own_token *t,
         !bridge_mirror_find(s, &address, named))
         return false;
     t->asset.token = named->home != 0 ? named->token : address;
+    /* Anybody can export a mirror with other decimals, so only one that the user names counts. */
+    if (!td_addr_eq(&t->asset.token, &address))
+        t->asset.original = named->mirror;
     return named->home == 0 || named->home == s->chain_id ||
            session_fail(s, NODE_EXIT_CHECK_FAILED,
                         "this is the mirror of a token of chain %" PRIu64

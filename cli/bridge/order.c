@@ -17,7 +17,7 @@ bool bridge_fast_options(struct l1_session *s)
                         : o->message != NULL   ? "--message"
                         : o->valid_for != NULL ? "--valid-for"
                                                : NULL;
-    if (!o->fast && (o->fee != NULL || o->filler != NULL || (offer != NULL && !o->force)))
+    if (!o->fast && (o->fee != NULL || o->filler != NULL))
         return session_fail(s, NODE_EXIT_USAGE, "%s needs --fast",
                             o->fee != NULL ? "--fee" : offer);
     if (o->gas_limit != NULL && !o->force)

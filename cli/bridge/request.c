@@ -8,7 +8,6 @@
 #include "common/config/typed.h"
 #include "home/argument.h"
 
-#define MAX_FEE_DEFAULT "0.05ether"
 #define TRANSFER_GAS 21000u
 /* Where no node can estimate: several times what a withdrawal or a token transfer takes. */
 #define GAS_UNESTIMATED 300000u
@@ -32,14 +31,13 @@ static bool add_room_for_raw(struct l1_session *s, uint64_t *room_wei)
 bool bridge_fee(struct l1_session *s, uint8_t kind, uint64_t gas_limit, size_t data_bytes,
                 struct td_wei *out)
 {
-    const char *text =
-        bridge_options(s)->max_fee != NULL ? bridge_options(s)->max_fee : MAX_FEE_DEFAULT;
+    const char *text = bridge_options(s)->max_fee;
     char shown[BRIDGE_AMOUNT_BYTES], limit[NODE_AMOUNT_TEXT_BYTES];
     struct td_wei fee, most;
-    const char *why = node_amount_parse(&most, text);
-    if (why != NULL)
-        return session_fail(s, NODE_EXIT_USAGE, "--max-fee \"%.80s\" %s", text, why);
-    node_cli_warn_of_dust(s->cli, s->err, "--max-fee", text, &most);
+    if (!session_max_fee(s, text, &most))
+        return false;
+    if (text != NULL)
+        node_cli_warn_of_dust(s->cli, s->err, "--max-fee", text, &most);
     if (!session_call(s, s->l1, &s->chain,
                       abi_chain_entry_fee(kind, gas_limit, td_wei_of_u64(data_bytes), &fee)))
         return false;
@@ -186,15 +184,15 @@ static bool report_outcome(struct l1_session *s, const struct bridge_entry *entr
 {
     const char *status = json_string_value(json_object_get(answer, "status"));
     uint64_t height;
-    if (status == NULL)
+    const bool has_block = session_get_number(&height, answer, "blockNumber");
+    if (status == NULL || (!has_block && strcmp(status, "consumed") != 0))
         return session_bad_answer(s, "tandem_getRequest");
     /* After an invented failure, the same command must not pay again. */
     const bool is_sure = bridge_trusts_nodes(s);
-    if (is_sure || strcmp(status, "executed") == 0 ||
-        json_object_get(answer, "blockNumber") == NULL)
+    if (is_sure || strcmp(status, "executed") == 0 || !has_block)
         session_end(s);
     bridge_put_outcome(s->result, is_sure, status);
-    if (!session_get_number(&height, answer, "blockNumber")) {
+    if (!has_block) {
         bridge_say_outcome(s, is_sure,
                            "L2 has consumed it, in a block that this node does not keep");
         return true;

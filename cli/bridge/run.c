@@ -50,6 +50,10 @@ static bool run(struct l1_session *s)
     const char *token = bridge_options(s)->token;
     struct bridge_mirror m = {.home = 0};
     struct td_addr address;
+    /* With --fast, --max-fee bounds the filler's offer instead. */
+    if (!session_limit_gas(s, bridge_options(s)->fast ? NULL : bridge_options(s)->max_fee,
+                           bridge_trusts_nodes(s)))
+        return false;
     if (c->to != BRIDGE_CALLEE && !bridge_check_recipient(s, c->to))
         return false;
     if (c->takes_l1_token && token != NULL &&

@@ -25,6 +25,21 @@ static bool balance_of(struct l1_session *s, const struct td_addr *token, struct
                             exists);
 }
 
+/* For a token that is named as on L2.  L1 confirms what the node says. */
+static bool find_original(struct l1_session *s, struct bridge_asset *asset)
+{
+    struct td_addr bridged = {{0}};
+    bool answered;
+    if (!session_try_call(s, s->l2, L1_LATEST, &asset->token,
+                          abi_l2_token_l1_token(&asset->original), &answered) ||
+        (answered &&
+         !session_call(s, s->l1, &s->contract, abi_bridge_l2_token(asset->original, &bridged))))
+        return false;
+    if (!td_addr_eq(&bridged, &asset->token))
+        asset->original = (struct td_addr){{0}};
+    return true;
+}
+
 /* --token names a bridged token as on L1, or any token as on L2. */
 static bool read_asset(struct l1_session *s, struct bridge_asset *out)
 {
@@ -38,9 +53,11 @@ static bool read_asset(struct l1_session *s, struct bridge_asset *out)
         !session_call(s, s->l1, &s->contract, abi_bridge_l2_token(named, &out->token)) ||
         !balance_of(s, &out->token, &balance, &exists))
         return false;
-    if (!exists) {
+    if (exists) {
+        out->original = named;
+    } else {
         out->token = named;
-        if (!balance_of(s, &named, &balance, &exists))
+        if (!balance_of(s, &named, &balance, &exists) || !find_original(s, out))
             return false;
     }
     return exists ? bridge_asset_read(s, out)

@@ -135,6 +135,7 @@ int node_fill_cli_run(FILE *out, FILE *err, int argc, char **argv)
                                           {"--accept-operations", NULL, &o.accept_operations},
                                           {"--listen", NULL, &o.listen}};
     const struct node_cli_spec spec = {.command = "fill",
+                                       .prints_json = true,
                                        .usage = USAGE,
                                        .flags = flags,
                                        .flag_count = sizeof flags / sizeof flags[0],

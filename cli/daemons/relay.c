@@ -12,7 +12,7 @@ static const char USAGE[] =
     "  --contract ADDR  one of the chains on L1, if a node is remote; else that of the home\n"
     "  --tokens LIST    only these: `ether` and L1 addresses, with commas; else all\n"
     "  --max-gas N      the most that a delivery may need (2000000)\n"
-    "  --max-fee AMOUNT the most that a request may cost (0.05ether)\n"
+    "  --max-fee AMOUNT the most for a request, and for gas at a remote node (0.05ether)\n"
     "  --gather TIME    hold a relay back so long, so that up to 16 batches share it (0s)\n"
     "  --listen ADDR    serve /healthz and /metrics there\n"
     "  --once           end when nothing more can be done now\n\n"

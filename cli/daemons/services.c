@@ -25,7 +25,7 @@ int node_da_run(FILE *out, FILE *err, int argc, char **argv)
 {
     const char *key = NULL;
     const struct node_cli_flag flags[] = {{.name = "--key", .value = &key}};
-    const struct node_cli_spec spec = {"da", DA, flags, 1, 1, 1};
+    const struct node_cli_spec spec = {"da", DA, flags, 1, 1, 1, false};
     struct node_cli cli;
     int code = node_cli_parse(&cli, &spec, out, err, argc, argv);
     if (code != NODE_EXIT_OK || cli.help)
@@ -45,7 +45,8 @@ int node_attest_run(FILE *out, FILE *err, int argc, char **argv)
     const struct node_cli_flag flags[] = {{.name = "--quote", .value = &f.quote},
                                           {.name = "--software", .seen = &f.software},
                                           {.name = "--tsm", .value = &f.tsm}};
-    const struct node_cli_spec spec = {"attest", ATTEST, flags, sizeof flags / sizeof *flags, 0, 0};
+    const struct node_cli_spec spec = {"attest", ATTEST, flags, sizeof flags / sizeof *flags,
+                                       0,        0,      true};
     struct node_cli cli;
     int code = node_cli_parse(&cli, &spec, out, err, argc, argv);
     if (code != NODE_EXIT_OK || cli.help)

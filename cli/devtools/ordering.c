@@ -312,6 +312,7 @@ int node_bench_run(FILE *out, FILE *err, int argc, char **argv)
     };
     const struct node_cli_spec spec = {
         .command = "bench",
+        .prints_json = true,
         .usage =
             "usage: tandem bench ordering [-n 4] [--rate 50000] [--bytes 128] [--seconds 10]\n\n"
             "Puts opaque payloads in order with validators of its own, a process each, and "

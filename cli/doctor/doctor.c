@@ -132,6 +132,7 @@ int node_doctor_run(FILE *out, FILE *err, int argc, char **argv)
 {
     const struct node_cli_spec spec = {
         .command = "doctor",
+        .prints_json = true,
         .usage = "usage: tandem doctor [--home DIR] [--json]\n\n"
                  "Checks what the daemons will need: options, genesis, keys and passwords, sign "
                  "guard,\ndatabases, disk, clock, ports, peers, guest images and L1. It changes "

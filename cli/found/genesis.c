@@ -74,6 +74,7 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
         {.name = "--csv", .value = &d.csv},
     };
     const struct node_cli_spec spec = {.command = COMMANDS[which].command,
+                                       .prints_json = true,
                                        .usage = COMMANDS[which].usage,
                                        .flags = flags + COMMANDS[which].first_flag,
                                        .flag_count = COMMANDS[which].flag_count,

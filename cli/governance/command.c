@@ -110,8 +110,8 @@ static int dispatch(enum node_gov_command command, FILE *out, FILE *err, int arg
                                     {"--admission", NULL, &o.admission},
                                     {"--after", NULL, &o.after}};
     struct node_cli_spec spec = {
-        COMMANDS[command].name, COMMANDS[command].usage,     flags,
-        COMMON_FLAGS,           COMMANDS[command].words_min, COMMANDS[command].words_max};
+        COMMANDS[command].name,      COMMANDS[command].usage,     flags, COMMON_FLAGS,
+        COMMANDS[command].words_min, COMMANDS[command].words_max, true};
     struct node_cli cli;
     spec.flag_count +=
         node_cli_select_flags(flags + COMMON_FLAGS, sizeof flags / sizeof flags[0] - COMMON_FLAGS,

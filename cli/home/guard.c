@@ -174,6 +174,7 @@ static int run_show(FILE *out, FILE *err, int argc, char **argv)
     const char *key = NULL;
     const struct node_cli_flag flags[] = {{.name = "--key", .value = &key}};
     const struct node_cli_spec spec = {.command = "guard show",
+                                       .prints_json = true,
                                        .usage =
                                            "usage: tandem guard show [--key NAME] [--json]\n\n"
                                            "The last message of each kind that the key signed.",

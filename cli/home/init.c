@@ -46,6 +46,7 @@ int node_init_run(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--light", .seen = &n.flags.light},
     };
     const struct node_cli_spec spec = {.command = "init",
+                                       .prints_json = true,
                                        .usage = INIT_USAGE,
                                        .flags = flags,
                                        .flag_count = sizeof flags / sizeof flags[0]};

@@ -83,6 +83,7 @@ static int run_new(FILE *out, FILE *err, int argc, char **argv)
     };
     const struct node_cli_spec spec = {
         .command = "keys new",
+        .prints_json = true,
         .usage = "usage: tandem keys new [NAME] [--password-file F] [--no-guard] [--light]\n\n"
                  "Draws a validator key, writes HOME/keys/NAME.json (default: " NODE_KEY_VALIDATOR
                  ") and the sign guard.\n\n"
@@ -124,6 +125,7 @@ static int run_list(FILE *out, FILE *err, int argc, char **argv)
 {
     const struct node_cli_spec spec = {
         .command = "keys list",
+        .prints_json = true,
         .usage = "usage: tandem keys list [--json]\n\nNames and addresses of HOME/keys/*.json."};
     struct node_cli cli;
     int code = begin(&cli, &spec, out, err, argc, argv);
@@ -193,6 +195,7 @@ static int run_import(FILE *out, FILE *err, int argc, char **argv)
     };
     const struct node_cli_spec spec = {
         .command = "keys import",
+        .prints_json = true,
         .usage =
             "usage: tandem keys import NAME FILE|- [--password-file F] [--new-guard] [--light]\n\n"
             "Reads 64 hex digits or a version 3 keystore and writes HOME/keys/NAME.json.\n\n"

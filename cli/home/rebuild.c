@@ -54,6 +54,7 @@ int node_rebuild_run(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--replace", .seen = &f.replace},    {.name = "--snapshot", .value = &f.snapshot},
     };
     const struct node_cli_spec spec = {.command = "rebuild",
+                                       .prints_json = true,
                                        .usage = USAGE,
                                        .flags = flags,
                                        .flag_count = sizeof flags / sizeof flags[0]};

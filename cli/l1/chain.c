@@ -31,20 +31,38 @@ static const char USAGE[] =
     "Exit: 0 done; 1 refused; 69 L1 does not answer; 78 genesis, account or options do not fit.";
 
 static const char EQUIP_USAGE[] =
-    "usage: tandem chain equip [--sender FILE] [--rpc URL] [--l1 URL]\n\n"
+    "usage: tandem chain equip [--sender FILE] [--rpc URL] [--l1 URL] [--contract ADDR]\n\n"
     "Creates the contracts of fast transfers and of tokens born on a chain, on the chain and on\n"
     "L1, where they are missing.  It needs nobody's permission, and may be run again.\n\n"
     "  --sender FILE  keystore or hex key; it pays for 4 M gas on each layer that lacks them\n"
     "  --rpc URL      a node of the chain; else the home's\n"
-    "  --l1 URL       a node of L1; else [l1] endpoints\n\n"
+    "  --l1 URL       a node of L1; else [l1] endpoints\n"
+    "  --contract ADDR  the chain on L1; else that of the home, or of a node on loopback\n"
+    "  --max-fee AMOUNT the most for a transaction's gas at a remote node (0.05ether)\n\n"
     "Exit: 0 both layers have them; 1 refused; 69 no answer.";
+
+struct equip_options {
+    struct session_options session;
+    const char *max_fee;
+};
+
+static bool run_equip(struct l1_session *s)
+{
+    return session_limit_gas(s, ((const struct equip_options *)s->o)->max_fee,
+                             session_trusts(s, s->o->rpc)) &&
+           node_l1_equip(s);
+}
 
 static int equip(FILE *out, FILE *err, int argc, char **argv)
 {
-    struct session_options o = {.l1 = NULL};
-    const struct node_cli_flag flags[] = {
-        {"--l1", NULL, &o.l1}, {"--rpc", NULL, &o.rpc}, {"--sender", NULL, &o.sender}};
+    struct equip_options o = {.max_fee = NULL};
+    const struct node_cli_flag flags[] = {{"--l1", NULL, &o.session.l1},
+                                          {"--rpc", NULL, &o.session.rpc},
+                                          {"--sender", NULL, &o.session.sender},
+                                          {"--contract", NULL, &o.session.contract},
+                                          {"--max-fee", NULL, &o.max_fee}};
     const struct node_cli_spec spec = {.command = "chain equip",
+                                       .prints_json = true,
                                        .usage = EQUIP_USAGE,
                                        .flags = flags,
                                        .flag_count = sizeof flags / sizeof flags[0]};
@@ -53,7 +71,7 @@ static int equip(FILE *out, FILE *err, int argc, char **argv)
     if (code == NODE_EXIT_OK && !cli.help)
         code = node_cli_load(&cli, err);
     if (code == NODE_EXIT_OK && !cli.help)
-        code = session_run(node_l1_equip, true, &o, &cli, out, err);
+        code = session_run(run_equip, true, &o.session, &cli, out, err);
     node_cli_free(&cli);
     return code;
 }
@@ -79,6 +97,7 @@ static int create(FILE *out, FILE *err, int argc, char **argv)
                                           {"--wait", &c->wait, NULL},
                                           {"--dry-run", &c->dry_run, NULL}};
     const struct node_cli_spec spec = {.command = "chain create",
+                                       .prints_json = true,
                                        .usage = USAGE,
                                        .flags = flags,
                                        .flag_count = sizeof flags / sizeof flags[0],

@@ -266,6 +266,7 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
     (void)fclose(text);
     const struct node_cli_spec spec = {
         .command = name,
+        .prints_json = strstr("deploy upgrade verify status", COMMANDS[which].name) != NULL,
         .usage = usage,
         .flags = flags,
         .flag_count = node_cli_select_flags(flags, sizeof flags / sizeof flags[0], usage),

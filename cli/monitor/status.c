@@ -56,6 +56,7 @@ int node_status_run(FILE *out, FILE *err, int argc, char **argv)
                                           {.name = "--ready", .seen = &check}};
     const struct node_cli_spec spec = {
         .command = "status",
+        .prints_json = true,
         .usage = "usage: tandem status [--json] [--watch|--ready]\n\n"
                  "Asks the node at [ops] listen.\n\n"
                  "  --watch  again every two seconds, until Ctrl-C\n"

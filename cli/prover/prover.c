@@ -676,6 +676,8 @@ static int dispatch(struct prover_command *c, const struct command *command, int
     const size_t own = node_cli_select_flags(
         flags + COMMON_FLAGS, sizeof flags / sizeof flags[0] - COMMON_FLAGS, command->flags);
     const struct node_cli_spec spec = {.command = name,
+                                       .prints_json =
+                                           strstr("bench check fleet", command->name) != NULL,
                                        .usage = usage,
                                        .flags = flags,
                                        .flag_count = COMMON_FLAGS + own,

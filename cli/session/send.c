@@ -2,9 +2,9 @@
  *
  * HOME/bridge/HASH.run stands for an unfinished command, by the hash of its description.  It holds
  * the run's name, with which the keys of the command's transactions begin.  A command that pays
- * adds a line "HASH RUN STEP" before it sends a transaction, since the outbox forgets old ones.  A
- * command is unfinished until its result is written, since whoever has seen none will run it
- * again. */
+ * adds a line "HASH RUN STEP" before it sends a transaction, since the outbox forgets old ones, and
+ * "RUN STEP is doubted" once a remote node has had a say in that step.  A command is unfinished
+ * until its result is written, since whoever has seen none will run it again. */
 #define _POSIX_C_SOURCE 200809L
 #include <errno.h>
 #include <fcntl.h>
@@ -97,16 +97,21 @@ static bool write_journal(struct l1_session *s, int how, const char *text)
     return good;
 }
 
-static bool note_sent(struct l1_session *s, const char *name, const struct td_hash *tx)
+static bool note_once(struct l1_session *s, const char *line)
 {
-    char hash[TD_HASH_TEXT_BYTES], line[JOURNAL_LINE_BYTES];
-    td_hash_print(hash, tx);
-    snprintf(line, sizeof line, "%.66s %.59s\n", hash, name);
     char *kept = read_journal(s);
     const bool good =
         kept != NULL && (strstr(kept, line) != NULL || write_journal(s, O_APPEND, line));
     free(kept);
     return good;
+}
+
+static bool note_sent(struct l1_session *s, const char *name, const struct td_hash *tx)
+{
+    char hash[TD_HASH_TEXT_BYTES], line[JOURNAL_LINE_BYTES];
+    td_hash_print(hash, tx);
+    snprintf(line, sizeof line, "%.66s %.59s\n", hash, name);
+    return note_once(s, line);
 }
 
 /* Overwrites `hash` with the newest one that is noted under `name`, if there is any. */
@@ -224,9 +229,18 @@ static bool succeeded(struct l1_session *s, const struct l1_txmgr *m, int code)
     return code == NODE_EXIT_OK;
 }
 
-static bool doubts_endpoint(const struct l1_session *s, const struct l1_txmgr *m)
+/* For a step that has been sent.  The outbox keeps what a remote node has said of it, so the doubt
+ * outlasts a change of the node. */
+static bool update_doubt(struct l1_session *s, struct l1_txmgr *m, const char *name)
 {
-    return m->config.l2_chain_id != 0 && !session_trusts(s, s->o->rpc);
+    char line[JOURNAL_LINE_BYTES], *kept = read_journal(s);
+    if (kept == NULL)
+        return false;
+    snprintf(line, sizeof line, "%.59s is doubted\n", name);
+    m->keeps_nonce =
+        strstr(kept, line) != NULL || (m->config.l2_chain_id != 0 && !session_trusts(s, s->o->rpc));
+    free(kept);
+    return !m->keeps_nonce || note_once(s, line);
 }
 
 /* A failure cannot hold the transaction back, and so ends the command after its step. */
@@ -239,7 +253,7 @@ static void on_action(void *ctx, const struct l1_outbox_action *action, const ch
     if (action->kind == L1_DO_SEND && s->code == NODE_EXIT_OK && strncmp(key, m->name, len) == 0 &&
         key[len] == ',' && l1_sender_get(m->sender, key, &p) == TD_OK) {
         (void)note_sent(s, m->name, &p.tx);
-        m->keeps_nonce = doubts_endpoint(s, m);
+        (void)update_doubt(s, m, m->name);
     }
 }
 
@@ -248,9 +262,8 @@ static bool check_earlier_runs(struct l1_session *s, struct l1_txmgr *m, const c
     char key[STORE_OUTBOX_KEY_BYTES], hash[TD_HASH_TEXT_BYTES] = "";
     struct l1_progress p;
     snprintf(key, sizeof key, "%.59s, try 1", name);
-    if (!recall_sent(s, name, hash))
+    if (!recall_sent(s, name, hash) || (hash[0] != '\0' && !update_doubt(s, m, name)))
         return false;
-    m->keeps_nonce = hash[0] != '\0' && doubts_endpoint(s, m);
     return hash[0] == '\0' || l1_sender_get(m->sender, key, &p) != TD_E_NOTFOUND ||
            session_fail(s, NODE_EXIT_CHECK_FAILED,
                         "nothing new is sent: an earlier run has sent this as %s, and the outbox "
@@ -268,6 +281,7 @@ static bool open_step(struct l1_session *s, struct l1_txmgr *m, char name[NAME_B
                                            .err = s->err,
                                            .rpc = step->on_l2 ? s->l2 : s->l1,
                                            .l2_chain_id = step->on_l2 ? s->chain_id : 0,
+                                           .max_cost = step->on_l2 ? s->l2_max_cost : 0,
                                            .secret = &s->secret,
                                            .trace = pays ? on_action : NULL,
                                            .ctx = s};
@@ -330,6 +344,10 @@ bool session_started(struct l1_session *s, const struct session_step *step, bool
         return true;
     const bool good = open_step(s, &m, name, step) && last_signed(s, &m, name, &p);
     l1_txmgr_close(&m);
+    /* A failure that is in doubt may be a success, after which the checks before a payment would
+     * fail and end the run. */
+    if (good && m.keeps_nonce && p.stage == L1_STAGE_FINISHED && p.outcome != L1_DONE)
+        p.outcome = L1_UNKNOWN;
     *started =
         good && (p.stage != L1_STAGE_FINISHED || p.outcome == L1_DONE || p.outcome == L1_UNKNOWN);
     if (!*started)

@@ -13,6 +13,7 @@
 #include "home/home.h"
 #include "settlement/client/any_method.h"
 
+#define MAX_FEE_DEFAULT "0.05ether"
 #define TIMEOUT_MS 15000u
 /* For how long an endpoint may be silent before a command is under way: its address may be wrong.
  */
@@ -30,6 +31,23 @@ bool session_bad_answer(struct l1_session *s, const char *method)
 bool session_trusts(const struct l1_session *s, const char *url)
 {
     return s->o->trust_nodes || url == NULL || node_http_is_loopback(url);
+}
+
+bool session_max_fee(struct l1_session *s, const char *text, struct td_wei *out)
+{
+    text = text != NULL ? text : MAX_FEE_DEFAULT;
+    const char *why = node_amount_parse(out, text);
+    return why == NULL || session_fail(s, NODE_EXIT_USAGE, "--max-fee \"%.80s\" %s", text, why);
+}
+
+bool session_limit_gas(struct l1_session *s, const char *text, bool is_trusted)
+{
+    struct td_wei most;
+    if (!session_max_fee(s, text, &most))
+        return false;
+    if (text != NULL || !is_trusted)
+        s->l2_max_cost = td_wei_is_zero(&most) ? 1 : l1_abi_u64(most);
+    return true;
 }
 
 bool session_address_option(struct l1_session *s, const char *name, const char *text,

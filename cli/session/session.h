@@ -38,6 +38,7 @@ struct l1_session {
     bool development; /* by the home's genesis */
     struct td_addr chain;
     struct td_addr contract; /* the bridge; zero where session_need_contract fails */
+    uint64_t l2_max_cost;    /* wei that the gas of a transaction on L2 may cost; 0: any */
     struct td_secp_key secret;
     struct td_addr account;
     struct l1_unsigned cold; /* if in use, `account` is its account, and there is no secret */
@@ -97,6 +98,12 @@ bool session_need_node(struct l1_session *s);
 
 /* Whether the word of the node at `url` counts, as it does on loopback.  NULL: the home's. */
 bool session_trusts(const struct l1_session *s, const char *url);
+
+/* `text` is the value of --max-fee, or NULL for its default. */
+bool session_max_fee(struct l1_session *s, const char *text, struct td_wei *out);
+/* A node names the price of its gas, so that fee bounds it, unless it is trusted and no fee is
+ * given. */
+bool session_limit_gas(struct l1_session *s, const char *text, bool is_trusted);
 
 /* Always false. */
 bool session_bad_answer(struct l1_session *s, const char *method);

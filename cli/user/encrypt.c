@@ -302,6 +302,7 @@ int node_encrypt_run(FILE *out, FILE *err, int argc, char **argv)
                                           {"--keys", NULL, &e->keys},
                                           {"--last-height", NULL, &e->last_height}};
     const struct node_cli_spec spec = {.command = "encrypt",
+                                       .prints_json = true,
                                        .usage = USAGE,
                                        .flags = flags,
                                        .flag_count = sizeof flags / sizeof flags[0],

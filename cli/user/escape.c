@@ -26,7 +26,8 @@ int node_escape_command(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--status", .seen = &o.status},  {.name = "--request", .value = &request},
         {.name = "--sender", .value = &o.sender}, {.name = "--beneficiary", .value = &beneficiary},
         {.name = "--l1", .value = &o.url},        {.name = "--no-worker", .seen = &no_worker}};
-    const struct node_cli_spec spec = {"escape", USAGE, flags, sizeof flags / sizeof *flags, 0, 0};
+    const struct node_cli_spec spec = {"escape", USAGE, flags, sizeof flags / sizeof *flags,
+                                       0,        0,     true};
     int code = node_cli_parse(&cli, &spec, out, err, argc, argv);
     if (code != NODE_EXIT_OK || cli.help)
         return code;

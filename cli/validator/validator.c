@@ -284,6 +284,7 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
         {.name = "--again", .seen = &v->again},
     };
     struct node_cli_spec spec = {.command = COMMANDS[which].command,
+                                 .prints_json = true,
                                  .usage = USAGE,
                                  .flags = flags,
                                  .flag_count = 1,

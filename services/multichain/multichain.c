@@ -121,6 +121,14 @@ static enum l1_need need(void *ctx, const char *key, const struct l1_head *head)
                                                                                       : L1_NEED_NO;
 }
 
+static bool is_remote(const struct multichain *m, const struct layer *at)
+{
+    for (uint32_t i = 0; i < m->count; i++)
+        if (m->chains[i] == at)
+            return !node_http_is_loopback(m->cli->words[i]);
+    return false;
+}
+
 int multichain_open(const struct multichain *m, struct layer *at)
 {
     if (at->txmgr.sender != NULL)
@@ -130,6 +138,7 @@ int multichain_open(const struct multichain *m, struct layer *at)
                                            .role = m->kind->role,
                                            .rpc = at->rpc,
                                            .l2_chain_id = at->id,
+                                           .max_cost = is_remote(m, at) ? m->remote_max_cost : 0,
                                            .secret = &m->secret,
                                            .need = need,
                                            .ctx = at};

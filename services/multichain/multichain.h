@@ -33,6 +33,7 @@ struct multichain {
     struct layer l1;
     struct td_addr known; /* a chain's contract on L1; zero: all nodes are trusted to name theirs */
     struct td_addr bridge, l2_bridge; /* zero until a chain is identified */
+    uint64_t remote_max_cost;         /* wei for a transaction's gas at a remote node; 0: any */
     uint32_t count;
     struct layer *chains[MULTICHAIN_CHAINS_MAX];
 };

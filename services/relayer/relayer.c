@@ -65,6 +65,7 @@ static int configure(struct relayer *r, const struct node_relayer_options *o)
         return FAIL(r, NODE_EXIT_USAGE, "--max-gas: %u to %u", MAX_GAS_MIN, MAX_GAS_MAX);
     int code = node_cli_amount(r->base.cli, r->base.err, "--max-fee",
                                o->max_fee != NULL ? o->max_fee : MAX_FEE_DEFAULT, &r->max_fee);
+    r->base.remote_max_cost = td_wei_is_zero(&r->max_fee) ? 1 : l1_abi_u64(r->max_fee);
     if (code == NODE_EXIT_OK)
         code = read_tokens(r, o->tokens);
     if (code == NODE_EXIT_OK)

@@ -159,18 +159,19 @@ int l1_txmgr_open(struct l1_txmgr *m, const struct l1_txmgr_config *c)
     struct td_secp_key secret;
     *m = (struct l1_txmgr){.config = *c};
     /* A block of L2 is final when it is shown.  Only settle builds a cancelled call anew. */
-    struct l1_sender_config config = {
-        .rpc = c->rpc,
-        .chain_id = c->l2_chain_id,
-        .final = L1_LATEST,
-        .min_tip = L2_MIN_TIP,
-        .daemon = ROLES[c->role].daemon,
-        .heeds_wallet = ROLES[c->role].heeds_wallet,
-        .caps_estimates = c->role == L1_ROLE_FILL,
-        .outbox = {L2_MAX_FEE, L2_RESUBMIT_MS, .may_cancel = c->role == L1_ROLE_SETTLE},
-        .need = c->need != NULL ? c->need : need_awaited,
-        .trace = c->trace,
-        .ctx = c->need != NULL ? c->ctx : m};
+    struct l1_sender_config config = {.rpc = c->rpc,
+                                      .chain_id = c->l2_chain_id,
+                                      .final = L1_LATEST,
+                                      .min_tip = L2_MIN_TIP,
+                                      .daemon = ROLES[c->role].daemon,
+                                      .heeds_wallet = ROLES[c->role].heeds_wallet,
+                                      .caps_estimates = c->role == L1_ROLE_FILL,
+                                      .outbox = {L2_MAX_FEE, L2_RESUBMIT_MS,
+                                                 .may_cancel = c->role == L1_ROLE_SETTLE,
+                                                 .max_cost = c->max_cost},
+                                      .need = c->need != NULL ? c->need : need_awaited,
+                                      .trace = c->trace,
+                                      .ctx = c->need != NULL ? c->ctx : m};
     int code =
         c->secret != NULL ? NODE_EXIT_OK : node_l1_secret(c->cli, c->err, c->key_file, &secret);
     m->config.secret = c->secret != NULL ? c->secret : &secret;
@@ -207,6 +208,11 @@ void l1_txmgr_close(struct l1_txmgr *m)
 
 /* ---- sending */
 
+static bool is_too_dear(const struct l1_txmgr *m)
+{
+    return m->config.max_cost != 0 && m->state.obstacle == L1_OBSTACLE_FEE_CAP;
+}
+
 int l1_txmgr_step(struct l1_txmgr *m, const struct l1_head *head)
 {
     const enum td_error err =
@@ -220,6 +226,9 @@ int l1_txmgr_step(struct l1_txmgr *m, const struct l1_head *head)
                           m->state.needed);
     (void)snprintf(m->error, sizeof m->error, "%s%s%s", shortfall, shortfall[0] != '\0' ? ": " : "",
                    m->state.obstacle != L1_OBSTACLE_NONE ? l1_sender_why(m->sender) : "");
+    if (is_too_dear(m))
+        (void)snprintf(m->error, sizeof m->error,
+                       "at the node's price, gas costs more than --max-fee or the node's own cap");
     return NODE_EXIT_OK;
 }
 
@@ -262,6 +271,9 @@ static int wait_or_fail(struct l1_txmgr *m, const char *what, const struct l1_pr
     td_hash_print(tx, &now->tx);
     m->wrong_s = !poor && !refused ? 0 : m->wrong_s != 0 ? m->wrong_s : l1_now_s();
     const bool lasts = m->wrong_s != 0 && l1_now_s() - m->wrong_s >= patience_s;
+    if (is_too_dear(m) && now->stage < L1_STAGE_SENT)
+        return fail(m, NODE_EXIT_CHECK_FAILED,
+                    "%s is not sent: %s\nUse another node, or raise --max-fee", what, m->error);
     if (lasts && poor)
         return fail_underfunded(m, what);
     if (lasts && now->too_large)

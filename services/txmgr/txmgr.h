@@ -44,6 +44,7 @@ struct l1_txmgr_config {
     enum l1_role role;
     struct l1_rpc *rpc;
     uint64_t l2_chain_id;             /* of `rpc`; 0: that is L1 */
+    uint64_t max_cost;                /* --max-fee, as in struct l1_outbox_config */
     const struct td_secp_key *secret; /* NULL: node_l1_secret of `key_file` */
     const char *key_file;
     /* Up to release 0.2 the command used settle's file: it does so still if a key there begins with

@@ -103,6 +103,7 @@ struct l1_outbox_config {
     bool may_cancel; /* invariant 6; not where addresses depend on nonces */
     uint32_t cancel_factor; /* invariant 4; 0 counts as 1 */
     bool blobs_only;        /* calldata may not take the place of blobs */
+    uint64_t max_cost;      /* wei: the most that gas limit times fee may be; 0: any */
 };
 
 /* ---- events */

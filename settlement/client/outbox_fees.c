@@ -17,7 +17,9 @@ uint64_t outbox_limit_for(const struct l1_outbox *o, uint64_t estimate)
 
 uint64_t outbox_capped_fee(const struct l1_outbox *o, uint64_t gas)
 {
-    return o->limits.fee_wei == 0 ? UINT64_MAX : most_of(o->limits.fee_wei / gas, 1);
+    const uint64_t own = o->config.max_cost, learned = o->limits.fee_wei;
+    const uint64_t most = own == 0 || learned == 0 ? most_of(own, learned) : least_of(own, learned);
+    return most == 0 ? UINT64_MAX : most_of(most / gas, 1);
 }
 
 enum l1_verdict l1_outbox_admits(const struct l1_outbox *o, uint64_t estimate, uint64_t bytes)

@@ -132,6 +132,7 @@ int testnet_ps(FILE *out, FILE *err, int argc, char **argv)
     const char *dir = NULL;
     const struct node_cli_flag flags[] = {{.name = "--dir", .value = &dir}};
     const struct node_cli_spec spec = {.command = "testnet ps",
+                                       .prints_json = true,
                                        .usage = "usage: tandem testnet ps [--dir DIR] [--json]\n\n"
                                                 "Exit 1 when a node does not run or answer.",
                                        .flags = flags,

@@ -555,6 +555,7 @@ int testnet_load_run(FILE *out, FILE *err, int argc, char **argv)
     };
     const struct node_cli_spec spec = {
         .command = "testnet load",
+        .prints_json = true,
         .usage = "usage: tandem testnet load --tps N [--seconds 10] [--accounts 10] [--json]\n\n"
                  "Sends transfers of the development accounts to all nodes and times them into "
                  "blocks.\nAccounts beyond ten are made and funded first.  Exit 1 unless all were "

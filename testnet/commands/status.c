@@ -260,6 +260,7 @@ int testnet_status(FILE *out, FILE *err, int argc, char **argv)
     const struct node_cli_flag flags[] = {{.name = "--dir", .value = &dir}};
     const struct node_cli_spec spec = {
         .command = "testnet status",
+        .prints_json = true,
         .usage = "usage: tandem testnet status [--dir DIR] [--json]\n\n"
                  "All nodes, contracts, delays and accounts of the network.  Exit 1 when no node "
                  "runs.",

@@ -265,6 +265,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
     };
     const struct node_cli_spec spec = {
         .command = "testnet up",
+        .prints_json = true,
         .usage =
             "usage: tandem testnet up [-n 4] [--dir DIR] [--base-port 8645] [--detach] "
             "[--fresh] [--json]\n\n"

@@ -8,6 +8,7 @@
 
 #include "base/core/hex.h"
 #include "base/host/dev_keys.h"
+#include "base/host/list.h"
 #include "base/host/mem.h"
 #include "common/exit_codes.h"
 #include "common/json/json.h"
@@ -26,7 +27,7 @@ static const char USAGE[] =
     "\n"
     "  --port N            for HTTP and WebSocket; 0 picks a free one (8545)\n"
     "  --host ADDRESS      listen there; whoever reaches it controls the chain (127.0.0.1)\n"
-    "  --allowed-host NAME serve this host name too, beside addresses and localhost\n"
+    "  --allowed-host LIST serve these host names too, beside addresses and localhost\n"
     "  --chain-id N        the chain id (the forked chain's, or 271828)\n"
     "  --accounts N        unlocked accounts with 10,000 ETH each, up to 1000 (20)\n"
     "  --timestamp N       the time of block 0 in Unix seconds (now)\n"
@@ -39,6 +40,8 @@ static const char USAGE[] =
 static const char *const NAMESPACES[] = {"anvil",   "debug",  "erigon", "eth",      "evm",
                                          "hardhat", "net",    "ots",    "personal", "tandem",
                                          "trace",   "txpool", "web3"};
+
+#define HOSTS_MAX 16u
 
 struct flags {
     const char *port, *host, *allowed_host, *chain_id, *accounts, *timestamp, *protocol,
@@ -180,6 +183,15 @@ static int serve(struct dev *d, const struct node_cli *cli, const struct flags *
                                          .namespace_count =
                                              sizeof NAMESPACES / sizeof NAMESPACES[0]};
     struct node_rpc_port port = {.rpc = NULL};
+    char names[HOSTS_MAX + 1u][256];
+    const char *hosts[HOSTS_MAX], *rest = f->allowed_host;
+    uint32_t host_count = 0;
+    for (; td_list_next(names[host_count], sizeof names[0], &rest, TD_LIST_WORDS); host_count++) {
+        if (host_count == HOSTS_MAX)
+            return node_cli_fail(cli, stderr, NODE_EXIT_USAGE,
+                                 "--allowed-host takes at most %u names", HOSTS_MAX);
+        hosts[host_count] = names[host_count];
+    }
     const struct node_http_options http = {.base = d->base,
                                            .host = f->host,
                                            .port = number,
@@ -187,8 +199,8 @@ static int serve(struct dev *d, const struct node_cli *cli, const struct flags *
                                            .max_conns = CONNECTIONS_MAX,
                                            .max_body_bytes = BODY_BYTES,
                                            .max_answer_bytes = backend.answer_bytes_max,
-                                           .hosts = &f->allowed_host,
-                                           .host_count = f->allowed_host != NULL,
+                                           .hosts = hosts,
+                                           .host_count = host_count,
                                            .refuses_strangers = true,
                                            .ctx = &port,
                                            .request = node_rpc_request,
@@ -265,6 +277,7 @@ int testnet_dev_main(int argc, char **argv)
                                           {"--fork-block", .value = &f.fork_block},
                                           {"--quiet", .seen = &d.quiet}};
     const struct node_cli_spec spec = {.command = "dev",
+                                       .prints_json = true,
                                        .usage = USAGE,
                                        .flags = flags,
                                        .flag_count = sizeof flags / sizeof flags[0]};

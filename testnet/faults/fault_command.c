@@ -341,6 +341,7 @@ int testnet_fault(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--file", .value = &c->file},     {.name = "--nth", .value = &c->nth},
     };
     const struct node_cli_spec spec = {.command = "testnet fault",
+                                       .prints_json = true,
                                        .usage = USAGE,
                                        .flags = flags,
                                        .flag_count = sizeof flags / sizeof flags[0],

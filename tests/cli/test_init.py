@@ -290,6 +290,17 @@ class Typed(Case):
             self.assertExit(64, *words, flag, BOB, says=f'unknown option "{flag}"')
         self.assertExit(64, "testnet", "fault", "pause", "n1", "--for", "10s", says="pause takes no --for")
 
+    def test_a_flag_that_would_be_dropped_is_refused(self):
+        first, second = "http://127.0.0.1:1", "http://127.0.0.1:2"
+        for *words, flag in (("init", "--l1"), ("rebuild", "--from"), ("config", "show", "--l1.endpoints"),
+                             ("l1", "deploy", "--council"), ("fill", "list", "--accept-operations")):
+            self.assertExit(64, *words, flag, first, flag, second, says=f"{flag} is given twice")
+        self.assertExit(0, "config", "show", "--log.level=warn", "--log.level=error", *[f"--l1.endpoints={first}"] * 2)
+        for words in ("config show", "config check", "db check", "snapshot make file", "guard new", "guard import -",
+                      "l1 account", "prover list", "testnet down"):
+            self.assertExit(64, *words.split(), "--json", says="no result in JSON")
+        self.assertExit(64, "l1", "account", "--sender-password-file", "password", says="needs --sender")
+
 
 class Settle(Case):
     def family(self, pid):

@@ -465,7 +465,7 @@ class BadInput(Case):
                                    (69, "the forked chain", "--fork", f"http://{free_address()}"),
                                    (69, "no such block", "--fork", self.dev, "--fork-block", 5)):
             self.assertIn(text, run(TANDEM, "dev", *flags, code=code).stderr)
-        with Process(TANDEM, "dev", "--port", 0, "--timestamp", 1000, "--allowed-host", "chain") as process:
+        with Process(TANDEM, "dev", "--port", 0, "--timestamp", 1000, "--allowed-host", "a,chain") as process:
             url = process.says(r"listening on (http://127\.0\.0\.1:\d+)")[1]
             self.assertEqual([exchange(url, request("eth_sendTransaction", {"to": BOB}), {"Host": name})[0]
                               for name in ("chain", "other")], [200, 403])

@@ -224,14 +224,13 @@ class Walk(unittest.TestCase):
         relayer.stop()
         self.refuses("the destination does not have", "transfer", "1ether", *self.across, "--fast", "--fee", "1gwei")
         b.accounts[2].run("chain", "equip")
+        b.run("chain", "equip", *b.accounts[2].flags(), "--rpc", self.remote(b.l2), "--contract", b.chain)
 
     def refusals(self):
         a, b = self.a, self.b
         transfer, withdrawal = ("transfer", "1ether", *self.across), ("withdraw", "1ether")
         fast = "--fast", "--fee", "1gwei"
         for text, *words in (("--fee needs --fast", *withdrawal, "--fee", "1gwei"),
-                             ("--max-fee needs --fast", *transfer, "--max-fee", "1gwei"),
-                             ("--max-fee needs --fast", *withdrawal, "--max-fee", "1gwei"),
                              ("--gas-limit needs --force", *withdrawal, "--gas-limit", 50_000),
                              ("--gas-limit is for ether", "deposit", "1", "--token", a.token, "--gas-limit", 50_000),
                              ("--force exclude", *withdrawal, *fast, "--force"),
@@ -453,14 +452,44 @@ class Walk(unittest.TestCase):
             if method == "eth_getTransactionReceipt" and (receipt := a.l2(method, *params)):
                 return {"result": receipt | {"status": "0x0"}}
         nonce = a.l2.nonce(user.address)
-        flags = *user.flags(), "--contract", a.chain, "--rpc", self.remote(a.l2, reverts)
-        for _ in range(2):
-            command = a.start("bridge", "withdraw", "2gwei", *flags)
+        flags = *user.flags(), "--contract", a.chain, "--rpc"
+        liar = self.remote(a.l2, reverts)
+        poor = self.remote(a.l2, lambda method, _: method == "eth_getBalance" and {"result": "0x0"})
+        for node in liar, poor, liar, a.l2:
+            command = a.start("bridge", "withdraw", "2gwei", *flags, node)
             command.result(1)
             self.assertEqual(a.l2.nonce(user.address), nonce + 1)
         again = re.search(r"--again (0x\w+)", command.text())[1]
         self.assertEqual(self.bridge("withdraw", "2gwei", "--again", again)["status"], "executed")
-        passed("a revert that a remote node reports causes no second payment")
+        blockless = self.remote(a.l2, lambda method, _: method == "tandem_getRequest"
+                                and {"result": {"status": "failed"}})
+        a.start("bridge", "deposit", "2gwei", *flags, blockless).result(69)
+        self.assertIn("resumed", self.bridge("deposit", "2gwei"))
+        passed("a failure that a remote node reports causes no second payment")
+
+    def false_prices(self) -> None:
+        a = self.a
+
+        def dear(method, params):
+            if method == "eth_feeHistory":
+                history = a.l2(method, *params)
+                return {"result": history | {"reward": [[hex(3000 * 10**9)] * len(row) for row in history["reward"]]}}
+        words, node = ("withdraw", "4gwei", "--contract", a.chain), self.remote(a.l2, dear)
+        self.refuses("costs more than --max-fee", *words, rpc=node)
+        self.refuses("costs more than --max-fee", *words, "--max-fee", "1wei")
+        a.start("bridge", *words, *self.user.flags(), "--rpc", node, "--max-fee", "1ether").result()
+        passed("a remote node cannot take more than --max-fee for gas")
+
+    def false_decimals(self) -> None:
+        a, user = self.a, self.user
+        node = self.remote(a.l2, lambda _, params: calldata("decimals()") in str(params)
+                           and {"result": f"0x{19:064x}"})
+        flags = *user.flags(), "--contract", a.chain, "--rpc", node
+        self.refuses("the token's decimals", "wrap", "1", "--token", self.token, "--contract", a.chain, code=64,
+                     rpc=node)
+        for words in ("wrap", f"{ETHER}wei", "--token", self.token), ("unwrap", "1", "--token", self.mirror):
+            self.assertEqual(a.start("bridge", *words, *flags).result()["amount"], str(ETHER))
+        passed("a remote node does not choose the amount through decimals")
 
     def false_fees(self) -> None:
         a, words = self.a, ("withdraw", "3gwei", "--fee", "7wei")
@@ -500,4 +529,4 @@ if __name__ == "__main__":
         play(walk.before_the_contracts_exist, walk.export_and_wrap, walk.three_addresses, walk.connect, walk.refusals,
              walk.recipients, walk.stored_and_not_sent, walk.filled, walk.unfilled, walk.claims, walk.deliveries,
              walk.false_deliveries, walk.token_returns, walk.remote_nodes, walk.invented_reverts, walk.false_fees,
-             walk.rebasing)
+             walk.false_prices, walk.false_decimals, walk.rebasing)
