@@ -49,7 +49,7 @@ class Founding(Operator):
     def test_from_nothing_to_blocks(self):
         new = self.quote(self.type(f"tandem genesis add-account {ALICE} 1ether", 66), "tandem genesis new")
         new += " " + " ".join(NEW[2:]) + " blockIntervalMs=100"
-        new += " " + self.quote(self.type(new, 78), "--no-l1")
+        new += " --profile development " + self.quote(self.type(new, 78), "--no-l1")
         made = self.type(new)
         self.type(new + " " + self.quote(self.type(new, 73), "--genesis FILE", FILE="other.json"))
         self.type("tandem init --genesis genesis.json", 78)
