@@ -49,7 +49,7 @@ class Founding(Operator):
     def test_from_nothing_to_blocks(self):
         new = self.quote(self.type(f"tandem genesis add-account {ALICE} 1ether", 66), "tandem genesis new")
         new += " " + " ".join(NEW[2:]) + " blockIntervalMs=100"
-        new += " " + self.quote(self.type(new, 78), "--no-l1")
+        new += " --profile development " + self.quote(self.type(new, 78), "--no-l1")
         made = self.type(new)
         self.type(new + " " + self.quote(self.type(new, 73), "--genesis FILE", FILE="other.json"))
         self.type("tandem init --genesis genesis.json", 78)
@@ -183,9 +183,12 @@ class Home(Operator):
         self.starts()
         refused({"archive": "false"})
         self.starts(self.quote(hint, "--storage.drop_archive"))
+        genesis = (self.home / "genesis.json").read_text()
+        self.write("v/genesis.json", self.read("v/genesis.json") | {"development": False, "alloc": {}})
         self.set(refused({"synchronous": '"normal"'}), "storage.synchronous", "full")
         self.type(r"sed -i '/^\[fault\]/,$s/^#* *enabled = .*/enabled = true/' v/tandem.toml")
         self.refusal(78)
+        self.write("v/genesis.json", genesis)
         self.type(r"sed -i '/^\[fault\]/,$d' v/tandem.toml")
         self.type("sed -i 's/^mode = .*/mode = \"cpu\"/; s/^#* *mem_limit = .*/mem_limit = 1073741824/' v/tandem.toml")
         self.set(self.type("tandem config check --home v", 78), "prover.mode")
