@@ -13,6 +13,8 @@
 
 #define A0 10u
 #define A7 17u
+#define CACHE_LINE_BYTES 64u
+#define PREFETCH_BYTES 1024u
 #define INLINE static inline __attribute__((always_inline))
 #define PERIOD_CLKS (UINT32_C(1) << (REFRESH_LOG_PERIOD - 2))
 
@@ -115,18 +117,12 @@ INLINE uint32_t touch_register(struct prv_recorder *r, uint32_t index, uint32_t 
 
 /* ---- instructions and calls */
 
-INLINE struct prv_step *staged_of(struct prv_recorder *r, enum prv_riscv_table table)
+/* The log is far larger than any cache. Fetching the place of later rows overlaps with the run,
+ * where copies past the caches would stall it. */
+INLINE void fetch_ahead(const void *to, size_t bytes)
 {
-    const bool user = table >= PRV_TABLE_USER_ALU;
-    return r->staged[user][table - (user ? PRV_TABLE_USER_ALU : PRV_TABLE_ALU)];
-}
-
-/* The table's last `count` steps go to the log, which is far larger than any cache. */
-static __attribute__((noinline)) void put_staged(struct prv_recorder *r, enum prv_riscv_table table,
-                                                 uint32_t count)
-{
-    td_mem_stream(r->steps[table] + r->rows[table] - count, staged_of(r, table),
-                  count * sizeof(struct prv_step));
+    for (size_t at = 0; at < bytes; at += CACHE_LINE_BYTES)
+        __builtin_prefetch((const uint8_t *)to + PREFETCH_BYTES + at, 1);
 }
 
 /* `is_fresh`: no register has a refresh due. */
@@ -144,7 +140,7 @@ INLINE void record_step(struct prv_recorder *r, const struct rv32_row *row, bool
 
     if (!add_rows(r, table, 1))
         return;
-    const uint32_t place = (r->rows[table] - 1) % PRV_STAGED_STEPS;
+    struct prv_step *to = &r->steps[table][r->rows[table] - 1];
     prv_decode(&s, &row->insn, row->pc);
     const bool immediate = (s.op & OP_IMMEDIATE) != 0;
     const uint32_t kind = s.op % OP_IMMEDIATE;
@@ -175,9 +171,8 @@ INLINE void record_step(struct prv_recorder *r, const struct rv32_row *row, bool
         s.base = r->m.context.base;
         s.pages = r->m.context.pages & 0xFFFu;
     }
-    staged_of(r, table)[place] = s;
-    if (place == PRV_STAGED_STEPS - 1)
-        put_staged(r, table, PRV_STAGED_STEPS);
+    fetch_ahead(to, sizeof s);
+    *to = s;
 }
 
 static void record_fetch(struct prv_recorder *r, const struct rv32_row *row)
@@ -296,17 +291,10 @@ static void on_call(void *self, const struct rv32_machine *m, uint32_t number, u
         record_call(r, e);
 }
 
-static void put_staged_links(struct prv_recorder *r, uint32_t kind, uint32_t count)
-{
-    const size_t bytes = rv32_link_bytes(kind);
-    td_mem_stream(r->links[kind] + (r->rows[PRV_TABLE_LINKS + kind] - count) * bytes,
-                  r->staged_links[kind], count * bytes);
-}
-
 static void on_link(void *self, struct rv32_link *link)
 {
     struct prv_recorder *r = self;
-    const uint32_t kind = link->kind, place = r->rows[PRV_TABLE_LINKS + kind] % PRV_STAGED_STEPS;
+    const uint32_t kind = link->kind;
     const size_t bytes = rv32_link_bytes(kind);
 
     if (r->error != TD_OK || !add_rows(r, PRV_TABLE_LINKS + kind, 1))
@@ -323,9 +311,9 @@ static void on_link(void *self, struct rv32_link *link)
         link->call.then[RV32_EVM_REGISTERS] =
             touch_register(r, A0, link->ts, link->call.arguments[0]);
     }
-    memcpy(r->staged_links[kind] + place * bytes, link, bytes);
-    if (place == PRV_STAGED_STEPS - 1)
-        put_staged_links(r, kind, PRV_STAGED_STEPS);
+    uint8_t *to = r->links[kind] + (r->rows[PRV_TABLE_LINKS + kind] - 1) * bytes;
+    fetch_ahead(to, bytes);
+    memcpy(to, link, bytes);
 }
 
 /* ---- what a segment must be before anything is sized by it */
@@ -525,13 +513,6 @@ static enum td_error run(struct prv_recorder *r, const struct prv_segment *s)
     r->m.pc = s->pc_in;
     r->clk_end = clk_end;
     const enum rv32_stop stop = run_clocks(r);
-    for (uint32_t t = PRV_TABLE_ALU; t < PRV_TABLE_COUNT; t = prv_next_kind(t)) {
-        if (prv_table_has_steps(t))
-            put_staged(r, t, r->rows[t] % PRV_STAGED_STEPS);
-    }
-    for (uint32_t kind = 0; kind < RV32_LINK_KINDS; kind++)
-        put_staged_links(r, kind, r->rows[PRV_TABLE_LINKS + kind] % PRV_STAGED_STEPS);
-    td_mem_stream_end();
     if (stop != RV32_STOP_HALT && stop != RV32_STOP_LIMIT)
         return prv_record_fail(r, TD_E_MALFORMED,
                                "the segment traps: %s, 0x%08" PRIx32 " at pc 0x%08" PRIx32,

@@ -9,8 +9,6 @@
 #include "prover/machine/refresh.h"
 #include "prover/machine/segment.h"
 
-#define PRV_STAGED_STEPS 16u /* whole cache lines; those of all tables fit the first cache */
-
 struct prv_ecall {
     uint32_t ts, pc, number, rows, arguments[4];
     uint32_t before[5]; /* a7, a0 .. a3 */
@@ -42,9 +40,6 @@ struct prv_recorder {
     struct prv_answers answers;
     uint32_t output_before[RV32_OUTPUT_WORDS];
     struct prv_line_row *lines; /* as the segment has them */
-    /* The latest steps of the guest's tables and the user mode's, on their way to the log. */
-    alignas(64) struct prv_step staged[2][PRV_TABLE_KINDS - PRV_TABLE_ALU][PRV_STAGED_STEPS];
-    uint8_t staged_links[RV32_LINK_KINDS][PRV_STAGED_STEPS * sizeof(struct rv32_link)];
 };
 
 /* Check the segment but for its kept nodes, before anything is sized by it.  Errors as
