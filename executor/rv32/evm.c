@@ -37,7 +37,7 @@ struct run {
 static void look_at(const struct run *r, uint32_t address, uint32_t words)
 {
     if (r->m->meter != NULL)
-        rv32_meter_words(r->m, address & ~UINT32_C(3), words, false);
+        rv32_link_meter(r->m, address & ~UINT32_C(3), words, false);
 }
 
 /* ---- the frame */

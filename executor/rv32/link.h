@@ -70,6 +70,14 @@ static inline uint32_t rv32_link_bytes(uint32_t kind)
                       RV32_ACCESS_COUNTS[kind] * sizeof(struct rv32_access));
 }
 
+/* rv32_meter_words, without the call for the commonest case: one word of a line that is in use. */
+static inline void rv32_link_meter(struct rv32_machine *m, uint32_t address, uint32_t words,
+                                   bool written)
+{
+    if (written || words != 1 || m->meter->uses[address / RV32_LINE_BYTES] == RV32_UNUSED)
+        rv32_meter_words(m, address, words, written);
+}
+
 /* Note the words that hold `bytes` mapped bytes, one in each entry of `out`; or in a metered run,
  * which nobody watches, meter them.  Returns where the host keeps the bytes; the caller may change
  * them if `written`.  Inline, since most callers know how many there are. */
@@ -81,7 +89,7 @@ static inline uint8_t *rv32_link_access(struct rv32_machine *m, struct rv32_acce
                                                        : rv32_memory_at(m, first, 4, false);
 
     if (m->meter != NULL) {
-        rv32_meter_words(m, first, words, written);
+        rv32_link_meter(m, first, words, written);
         return at + skew;
     }
     for (uint32_t i = 0; i < words; i++) {

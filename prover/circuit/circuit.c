@@ -261,7 +261,7 @@ void circuit_publics(struct td_kb out[CIRCUIT_PUBLICS], const struct circuit *c)
 
 static void push_weighing(struct circuit *c, uint32_t row, bool first, bool load)
 {
-    const struct prv_ext words = c->values[row];
+    const struct prv_ext terms[2] = {c->values[row], c->sum};
     if (!circuit_take_row(c, CIRCUIT_WEIGHING))
         return;
     c->places[row]++;
@@ -270,17 +270,16 @@ static void push_weighing(struct circuit *c, uint32_t row, bool first, bool load
     c->result = 0;
     if (c->blank)
         return;
-    struct prv_ext value;
-    prv_ext_value(&value, words.c, c->powers, PRV_EXT_DEGREE);
-    c->sum = first ? value : prv_ext_add(prv_ext_mul(c->sum, c->powers[PRV_EXT_DEGREE]), value);
+    prv_ext_value(&c->sum, terms->c, c->powers, (first ? 1 : 2) * PRV_EXT_DEGREE);
 }
 
 void circuit_set_point(struct circuit *c, uint32_t wire)
 {
     c->point = wire;
     c->powers[0] = prv_ext_of_u32(1);
-    for (uint32_t k = 1; k <= PRV_EXT_DEGREE; k++)
-        c->powers[k] = prv_ext_mul(c->powers[k - 1], c->values[wire]);
+    for (uint32_t k = 1; k < 2 * PRV_EXT_DEGREE; k++)
+        c->powers[k] =
+            prv_ext_mul(c->powers[k - 1], c->values[k <= PRV_EXT_DEGREE ? wire : CIRCUIT_X]);
     push_weighing(c, wire, true, true);
 }
 

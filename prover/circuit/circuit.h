@@ -53,7 +53,7 @@ struct circuit {
     bool blank;          /* only fixed columns are wanted: values that cost time are left out */
     uint32_t zero, one, base[PRV_EXT_DEGREE];  /* 0, 1, powers of X */
     uint32_t point;                            /* that was loaded last */
-    struct prv_ext powers[PRV_EXT_DEGREE + 1]; /* of the point */
+    struct prv_ext powers[2 * PRV_EXT_DEGREE]; /* b^i of the point b, then b^5 X^i */
     struct prv_ext sum;                        /* that the next weighing row begins with */
     uint32_t result;                           /* of the last weighing row, for the next one */
     struct td_kb last[TD_P2_WIDTH];            /* what the last permutation ended in */

@@ -179,7 +179,8 @@ static void fill_hash_inputs(const void *self, uint32_t *tile, size_t stride, ui
     const uint32_t used = c->counts[CIRCUIT_HASH];
     struct td_kb after_zeros[TD_P2_WIDTH] = {{0}};
 
-    td_poseidon2_24(after_zeros);
+    if (first == 0 || first + count > used)
+        td_poseidon2_24(after_zeros);
     for (uint32_t i = 0, at = first; i < count; i++, at++) {
         const struct circuit_hash *row = &c->hashes[at];
         for (uint32_t k = 0; k < TD_P2_DIGEST; k++)

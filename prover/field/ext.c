@@ -60,8 +60,8 @@ struct prv_ext prv_ext_pow(struct prv_ext a, uint64_t e)
 struct prv_ext prv_ext_inv(struct prv_ext a)
 {
     struct td_kb m[PRV_EXT_DEGREE][PRV_EXT_DEGREE + 1] = {{{0}}};
-    if (prv_ext_is_zero(a))
-        return a;
+    if (prv_ext_is_base(a))
+        return prv_ext_of(td_kb_inv(a.c[0]));
     for (unsigned j = 0; j < PRV_EXT_DEGREE; j++, a = times_x(a)) {
         for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
             m[i][j] = a.c[i];

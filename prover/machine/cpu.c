@@ -1,5 +1,20 @@
 #include "prover/machine/cpu.h"
 
+#define LOG_INVERSES 10u
+
+uint32_t prv_row_inverse(uint32_t a)
+{
+    static thread_local struct {
+        uint32_t of, is; /* the inverse of 0 is 0 */
+    } known[1u << LOG_INVERSES];
+    const uint32_t slot = a * UINT32_C(0x9E3779B1) >> (32 - LOG_INVERSES);
+    if (known[slot].of != a) {
+        known[slot].of = a;
+        known[slot].is = td_kb_inv((struct td_kb){a}).v;
+    }
+    return known[slot].is;
+}
+
 #include "base/core/assert.h"
 
 struct air_x x_shift_down(struct air_x x, uint32_t bits)

@@ -20,6 +20,7 @@
 #define row_sub(a, b) kb_sub(a, b)
 #define row_mul(a, b) kb_mul(kb_mont(a), b)
 #define row_pow(a, e) kb_plain(kb_pow(kb_mont(a), e))
+#define row_inverse(a) row_pow(a, TD_KB_P - 2) /* that of 0 is 0 */
 #else
 #define PRV_ROW_FN static inline
 #define PRV_ROW_TABLE static const
@@ -29,8 +30,10 @@
 #define row_sub(a, b) td_kb_raw_sub(a, b)
 #define row_mul(a, b) td_kb_mul((struct td_kb){.v = (a)}, (struct td_kb){.v = (b)}).v
 #define row_pow(a, e) td_kb_pow((struct td_kb){.v = (a)}, e).v
+/* Remembers its latest results: a table's rows ask for the same few again and again. */
+uint32_t prv_row_inverse(uint32_t a);
+#define row_inverse(a) prv_row_inverse(a)
 #endif
-#define row_inverse(a) row_pow(a, TD_KB_P - 2) /* that of 0 is 0 */
 
 /* Operations as the program table names them.  One table's are sums of what its flags add, so that
  * a row's number is linear in its flags. */
