@@ -3,8 +3,8 @@ prover_verify_src = files(
   'air/point.c',
   'field/ext.c',
   'stark/ahead.c', 'stark/batch.c', 'stark/fold.c', 'stark/fr_hash.c', 'stark/hash.c', 'stark/machine.c',
-  'stark/opening.c', 'stark/packing.c', 'stark/params.c', 'stark/query.c', 'stark/transcript.c', 'stark/verify.c',
-  'stark/verify_packed.c')
+  'stark/opening.c', 'stark/packing.c', 'stark/params.c', 'stark/query.c', 'stark/tape.c', 'stark/transcript.c',
+  'stark/verify.c', 'stark/verify_packed.c')
 
 # The rest, for a host; the emulator that runs the machine is the executor's.
 prover_src = files(

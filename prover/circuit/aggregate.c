@@ -206,6 +206,8 @@ enum td_error prv_leaf_trace(struct prv_circuit_trace *out, const struct prv_agg
         !circuit_proof_has_shape(proof, key->machine, a->params.shapes[shape]))
         return refuse(out, TD_E_SIGNATURE, "the segment's tables have another shape");
 
+    if (key->tape != NULL)
+        w.leaf.tape = *key->tape;
     prv_span_limbs(&w.leaf.chain, &leaf->chain);
     prv_span_limbs(&w.leaf.before, &leaf->before);
     prv_span_limbs(&w.leaf.after, &leaf->after);
@@ -229,6 +231,7 @@ static enum td_error context_of(struct prv_circuit_trace *out, struct circuit_co
     return TD_OK;
 }
 
+/* The caller frees the member's tape, after an error too. */
 static enum td_error member_of(struct prv_circuit_trace *out, struct circuit_member *member,
                                const struct prv_aggregation *a, const struct prv_span_proof *child,
                                struct td_arena *scratch)
@@ -243,15 +246,19 @@ static enum td_error member_of(struct prv_circuit_trace *out, struct circuit_mem
         return refuse(out, TD_E_SIGNATURE, "its key is neither a leaf's nor the join's");
     circuit_member_init(member, a, circuit, child->proof);
     prv_span_digest(&digest, &child->span);
-    return verify(out, &a->keys[circuit], digest.e, child->proof, scratch);
+    struct prv_key key = a->keys[circuit];
+    member->tape = prv_tape_new(PRV_TAPE_BYTES / PRV_JOIN_CHILDREN);
+    key.tape = &member->tape;
+    return verify(out, &key, digest.e, child->proof, scratch);
 }
 
 enum td_error prv_join_trace(struct prv_circuit_trace *out, const struct prv_aggregation *a,
                              const struct prv_span_proof *children, uint32_t count,
                              struct td_arena *arena, struct td_pool *pool, uint32_t flags)
 {
-    union circuit_witness w;
+    union circuit_witness w = {.join = {}};
     struct prv_span both;
+    enum td_error err = TD_OK;
 
     *out = (struct prv_circuit_trace){0};
     if (count < 2 || count > PRV_JOIN_CHILDREN)
@@ -259,26 +266,28 @@ enum td_error prv_join_trace(struct prv_circuit_trace *out, const struct prv_agg
     for (uint32_t i = 0; i < count; i++) {
         const char *why =
             i == 0 ? NULL : prv_span_join(&both, &children[i - 1].span, &children[i].span);
-        enum td_error err = why != NULL ? refuse(out, TD_E_RANGE, why)
-                                        : context_of(out, &w.join.context, a, &children[i].span);
+        err = why != NULL ? refuse(out, TD_E_RANGE, why)
+                          : context_of(out, &w.join.context, a, &children[i].span);
         if (err != TD_OK)
             return err;
     }
-    for (uint32_t i = 0; i < count; i++) {
+    for (uint32_t i = 0; i < count && err == TD_OK; i++) {
         struct circuit_slot *slot = &w.join.slots[i];
         *slot = (struct circuit_slot){
             .used = {1}, .from = children[i].span.from, .to = children[i].span.to};
-        enum td_error err = member_of(out, &slot->member, a, &children[i], arena);
-        if (err != TD_OK) {
+        err = member_of(out, &slot->member, a, &children[i], arena);
+        if (err != TD_OK)
             out->bad_child = i;
-            return err;
-        }
     }
     for (uint32_t i = count; i < PRV_JOIN_CHILDREN; i++) {
         w.join.slots[i] = w.join.slots[0];
         w.join.slots[i].used.v = 0;
     }
-    return trace(out, a, PRV_CIRCUIT_JOIN, &w, arena, pool, flags);
+    if (err == TD_OK)
+        err = trace(out, a, PRV_CIRCUIT_JOIN, &w, arena, pool, flags);
+    for (uint32_t i = 0; i < count; i++)
+        prv_tape_free(&w.join.slots[i].member.tape);
+    return err;
 }
 
 enum td_error prv_last_trace(struct prv_circuit_trace *out, const struct prv_aggregation *a,
@@ -286,7 +295,7 @@ enum td_error prv_last_trace(struct prv_circuit_trace *out, const struct prv_agg
                              struct td_arena *arena, struct td_pool *pool, uint32_t flags)
 {
     struct prv_span_proof child = {.proof = proof};
-    union circuit_witness w;
+    union circuit_witness w = {.last = {}};
 
     *out = (struct prv_circuit_trace){0};
     prv_span_of_statement(&child.span, statement);
@@ -295,7 +304,10 @@ enum td_error prv_last_trace(struct prv_circuit_trace *out, const struct prv_agg
     enum td_error err = context_of(out, &w.last.context, a, &child.span);
     if (err == TD_OK)
         err = member_of(out, &w.last.member, a, &child, arena);
-    return err != TD_OK ? err : trace(out, a, PRV_CIRCUIT_LAST, &w, arena, pool, flags);
+    if (err == TD_OK)
+        err = trace(out, a, PRV_CIRCUIT_LAST, &w, arena, pool, flags);
+    prv_tape_free(&w.last.member.tape);
+    return err;
 }
 
 enum td_error prv_final_circuit_trace(struct prv_circuit_trace *out,

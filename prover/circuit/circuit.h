@@ -16,6 +16,7 @@
 #include "base/core/arena.h"
 #include "prover/circuit/tables.h"
 #include "prover/stark/prove.h"
+#include "prover/stark/tape.h"
 
 struct circuit_relation {
     uint32_t wires[4];
@@ -60,6 +61,7 @@ struct circuit {
     uint32_t carried;                          /* digest that it is, for the next row to say */
     bool defers;                               /* since circuit_hash_later */
     uint32_t first_deferred;                   /* row */
+    struct prv_tape tape; /* borrowed: what is left of that of the proof at hand */
     struct circuit_constant {
         uint32_t value, wire;
     } * constants; /* by hash; wire 0: free */
@@ -166,8 +168,9 @@ void circuit_join_right(struct circuit *c, uint32_t left, const struct td_kb val
 void circuit_is_digest(struct circuit *c, uint32_t digest);
 
 /* The rows between these two calls are hashed by the second, in vector lanes. They are so many
- * pieces of one length, each of which begins a sponge, draws nothing, and joins only the digest
- * that it named last. Meanwhile c->last and the value of a join mean nothing. */
+ * pieces of one length, at most PRV_QUERIES_MAX, each of which begins a sponge, draws nothing, and
+ * joins only the digest that it named last. Meanwhile c->last and the value of a join mean nothing,
+ * and afterwards c->last has only the digest. */
 void circuit_hash_later(struct circuit *c);
 void circuit_hash_now(struct circuit *c, uint32_t pieces);
 

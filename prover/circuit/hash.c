@@ -4,7 +4,6 @@
 #include "base/host/poseidon2_vector.h"
 #include "prover/circuit/circuit.h"
 
-#define LANES 64u /* pieces that are hashed at once */
 #define CACHE_LINE_BYTES 64u
 
 uint32_t circuit_digest(struct circuit *c)
@@ -43,7 +42,11 @@ static void push(struct circuit *c, struct circuit_hash *row)
     TD_ASSERT(c->carried == 0 || !row->goes_on);
     if (!c->blank && !c->defers) {
         follow(c, row, c->last);
-        td_poseidon2_24(c->last);
+        const struct td_kb *known = prv_tape_take(&c->tape, c->last, TD_P2_WIDTH);
+        if (known != NULL)
+            memcpy(c->last, known, sizeof c->last);
+        else
+            td_poseidon2_24(c->last);
     }
     row->carried = c->carried;
     c->carried = 0;
@@ -51,12 +54,30 @@ static void push(struct circuit *c, struct circuit_hash *row)
         c->hashes[c->counts[CIRCUIT_HASH] - 1] = *row;
 }
 
-/* `count` <= LANES pieces of so many rows, from `first` on. */
+/* One row of each piece. Only the digest or the capacity of a result is read. */
+static void permute_pieces(struct circuit *c, struct td_kb (*states)[TD_P2_WIDTH], uint32_t count)
+{
+    const struct td_kb *known = prv_tape_take(&c->tape, *states, (size_t)count * TD_P2_DIGEST);
+    if (known != NULL) {
+        for (uint32_t k = 0; k < count; k++, known += TD_P2_DIGEST) {
+            memcpy(states[k], known, sizeof(struct td_p2_digest));
+            memcpy(states[k] + TD_P2_RATE, known, sizeof(struct td_p2_digest));
+        }
+    } else if (memcmp(states, states + 1, (count - 1) * sizeof *states) == 0) {
+        td_poseidon2_24(*states); /* as for the zeros that begin a packed row */
+        for (uint32_t k = 1; k < count; k++)
+            memcpy(states[k], *states, sizeof *states);
+    } else {
+        td_p2_permute_many(states, count);
+    }
+}
+
+/* `count` pieces of so many rows, from `first` on. */
 static void hash_pieces(struct circuit *c, struct circuit_hash *first, uint32_t rows,
                         uint32_t count)
 {
-    struct td_kb last[LANES][TD_P2_WIDTH] = {};
-    uint32_t named[LANES][TD_P2_DIGEST] = {};
+    struct td_kb last[PRV_QUERIES_MAX][TD_P2_WIDTH] = {};
+    uint32_t named[PRV_QUERIES_MAX][TD_P2_DIGEST] = {};
     for (uint32_t i = 0; i < rows; i++) {
         for (uint32_t k = 0; k < count; k++) {
             struct circuit_hash *row = first + (size_t)k * rows + i;
@@ -68,7 +89,7 @@ static void hash_pieces(struct circuit *c, struct circuit_hash *first, uint32_t 
                 memcpy(row->state, named[k], sizeof named[k]);
             follow(c, row, last[k]);
         }
-        td_p2_permute_many(last, count);
+        permute_pieces(c, last, count);
     }
     for (uint32_t k = 0; k < count; k++) {
         set_before(first + (size_t)k * rows, c->last);
@@ -88,10 +109,8 @@ void circuit_hash_now(struct circuit *c, uint32_t pieces)
     c->defers = false;
     if (c->blank || c->error != TD_OK)
         return;
-    TD_ASSERT(rows > 0 && rows * pieces == all);
-    for (uint32_t done = 0; done < pieces; done += LANES)
-        hash_pieces(c, c->hashes + c->first_deferred + (size_t)done * rows, rows,
-                    pieces - done < LANES ? pieces - done : LANES);
+    TD_ASSERT(rows > 0 && rows * pieces == all && pieces <= PRV_QUERIES_MAX);
+    hash_pieces(c, c->hashes + c->first_deferred, rows, pieces);
 }
 
 void circuit_absorb(struct circuit *c, const uint32_t in[CIRCUIT_SEATS], bool goes_on, uint32_t tag,

@@ -158,6 +158,7 @@ static void build_leaf(const struct builder *b, uint32_t shape, const struct cir
         child.publics[i] = i == PRV_PUBLIC_HALTED ? circuit_flag(c, w->publics[i])
                                                   : circuit_base(c, w->publics[i]);
     set_key(c, &child, &w->fixed_root);
+    c->tape = w->tape;
     if (child.set->widths != NULL) {
         struct circuit_layout layout;
         circuit_layout_of(&layout, &child);
@@ -207,6 +208,7 @@ static void verify_span(const struct builder *b, const struct context *context, 
     circuit_squeeze(c, root.e);
     for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
         circuit_equal(c, root.e[i], context->whitelist.e[i]);
+    c->tape = w->tape;
     circuit_verify(c, &child, b->scratch);
 }
 
@@ -288,6 +290,7 @@ void circuit_member_init(struct circuit_member *out, const struct prv_aggregatio
         out->siblings[i] = a->tree[node ^ 1];
     }
     out->proof = proof;
+    out->tape = (struct prv_tape){};
 }
 
 enum td_error circuit_build(struct circuit *c, const struct prv_aggregation *a, uint32_t circuit,

@@ -22,12 +22,14 @@ struct circuit_member {
     struct td_kb sides[PRV_WHITELIST_DEPTH]; /* 1: the sibling is the left child */
     struct td_p2_digest siblings[PRV_WHITELIST_DEPTH];
     struct td_bytes proof;
+    struct prv_tape tape; /* of that proof; may be empty */
 };
 
 struct circuit_leaf {
     struct td_p2_digest whitelist, chain, before, after, image_root, fixed_root;
     struct td_kb first, publics[AIR_PUBLIC_MAX];
     struct td_bytes proof;
+    struct prv_tape tape; /* as a member's */
 };
 
 struct circuit_join {

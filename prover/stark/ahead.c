@@ -8,9 +8,10 @@
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "words are copied from the proof");
 
-void prv_ahead_begin(struct prv_ahead *a, const struct prv_set *set, const struct prv_wire *wire,
+void prv_ahead_begin(struct prv_ahead *a, const struct prv_key *key, const struct prv_wire *wire,
                      const uint32_t *positions, uint32_t log)
 {
+    const struct prv_set *set = key->set;
     const size_t bytes = (size_t)(wire->end - wire->at);
     const bool applies = set->hash == PRV_HASH_POSEIDON2 && set->part_queries == 1 && !wire->big &&
                          bytes % set->queries == 0;
@@ -20,6 +21,7 @@ void prv_ahead_begin(struct prv_ahead *a, const struct prv_set *set, const struc
     a->positions = positions;
     a->count = set->queries;
     a->log = log;
+    a->tape = key->tape;
 }
 
 /* Whether every part has these bytes. It gives up if they are beyond the first part's share. */
@@ -38,9 +40,18 @@ static void set_children(struct td_kb state[TD_P2_WIDTH], const void *left, cons
     state[TAG_WORD].v = TD_P2_NODE;
 }
 
+/* Nine words of each result will be used, from `first` on. */
+static void permute(struct prv_ahead *a, uint32_t first)
+{
+    struct td_kb *kept = prv_tape_add(a->tape, a->states[0], (size_t)a->count * TD_P2_DIGEST);
+    td_p2_permute_many(a->states, a->count);
+    for (size_t k = 0; k < a->count && kept != NULL; k++)
+        memcpy(kept + k * TD_P2_DIGEST, a->states[k] + first, DIGEST_BYTES);
+}
+
 static void finish_nodes(struct prv_ahead *a)
 {
-    td_p2_permute_many(a->states, a->count);
+    permute(a, 0);
     for (uint32_t k = 0; k < a->count; k++)
         memcpy(&a->nodes[k], a->states[k], DIGEST_BYTES);
 }
@@ -68,10 +79,10 @@ void prv_ahead_row(struct prv_ahead *a, const struct td_p2_sponge *sponge, const
         at += count * WORD_BYTES;
         if ((left -= count) == 0)
             break;
-        td_p2_permute_many(a->states, a->count);
+        permute(a, TD_P2_RATE);
     }
     if (joins) {
-        td_p2_permute_many(a->states, a->count);
+        permute(a, 0);
         for (uint32_t k = 0; k < a->count; k++)
             set_children(a->states[k], &a->nodes[k], a->states[k]);
     }

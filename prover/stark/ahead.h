@@ -11,6 +11,7 @@
 #pragma once
 
 #include "prover/stark/machine.h"
+#include "prover/stark/tape.h"
 #include "prover/stark/wire.h"
 
 enum prv_ahead_state {
@@ -25,12 +26,13 @@ struct prv_ahead {
     size_t part_bytes;
     const uint32_t *positions; /* [count], below 2^log */
     uint32_t count, log;
+    struct prv_tape *tape; /* or NULL */
     struct td_kb states[PRV_QUERIES_MAX][TD_P2_WIDTH];
     struct td_p2_digest nodes[PRV_QUERIES_MAX];
 };
 
 /* All that the wire has left is the parts. */
-void prv_ahead_begin(struct prv_ahead *a, const struct prv_set *set, const struct prv_wire *wire,
+void prv_ahead_begin(struct prv_ahead *a, const struct prv_key *key, const struct prv_wire *wire,
                      const uint32_t *positions, uint32_t log);
 
 /* These do nothing unless it is leading. `at` lies in the first part. */

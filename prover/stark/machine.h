@@ -48,6 +48,8 @@ struct prv_key {
     uint8_t fixed_log_rows[AIR_CHIPS_MAX]; /* PRV_ABSENT where the chip has no fixed column */
     struct prv_digest fixed_root;          /* zero where no chip has one */
     struct td_p2_digest id;                /* of all the above: what verifiers are told */
+    /* NULL, but in a copy for one proof: prv_verify fills it, and prv_leaf_trace reads it. */
+    struct prv_tape *tape;
 };
 
 enum prv_tree { PRV_FIXED, PRV_MAIN, PRV_BUS, PRV_QUOTIENT, PRV_TREE_COUNT };

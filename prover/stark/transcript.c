@@ -27,6 +27,14 @@ static void finish(struct prv_transcript *t, struct td_keccak *k)
     t->next = KECCAK_WORDS;
 }
 
+static void permute(struct prv_transcript *t)
+{
+    struct td_kb *kept = prv_tape_add(t->tape, t->s, TD_P2_WIDTH);
+    td_poseidon2_24(t->s);
+    if (kept != NULL)
+        memcpy(kept, t->s, sizeof t->s);
+}
+
 void prv_transcript_put(struct prv_transcript *t, const struct td_kb *elements, uint32_t count)
 {
     TD_ASSERT(count > 0);
@@ -51,7 +59,7 @@ void prv_transcript_put(struct prv_transcript *t, const struct td_kb *elements, 
         uint32_t now = count - done < TD_P2_RATE ? count - done : TD_P2_RATE;
         memset(t->s, 0, TD_P2_RATE * sizeof *t->s);
         memcpy(t->s, elements + done, now * sizeof *t->s);
-        td_poseidon2_24(t->s);
+        permute(t);
     }
     t->next = 0;
 }
@@ -106,7 +114,7 @@ struct td_kb prv_transcript_draw(struct prv_transcript *t)
         return td_kb_of_u64(draw_chunk(t));
     if (t->hash == PRV_HASH_POSEIDON2) {
         if (t->next == TD_P2_RATE) {
-            td_poseidon2_24(t->s);
+            permute(t);
             t->next = 0;
         }
         return t->s[t->next++];

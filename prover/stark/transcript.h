@@ -18,6 +18,7 @@
 #include "base/core/types.h"
 #include "prover/field/ext.h"
 #include "prover/stark/fr_hash.h"
+#include "prover/stark/tape.h"
 
 #define PRV_NONCE_END (UINT64_C(1) << 60)
 
@@ -29,7 +30,8 @@ struct prv_transcript {
     uint32_t block; /* i of the words in `drawn` */
     uint32_t drawn[8];
     struct fr_sponge fr;
-    bool refused; /* set O drew from a word whose top chunk is that of r: once in 2^64 */
+    bool refused;          /* set O drew from a word whose top chunk is that of r: once in 2^64 */
+    struct prv_tape *tape; /* NULL after init */
 };
 
 void prv_transcript_init(struct prv_transcript *t, enum prv_hash hash);

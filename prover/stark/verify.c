@@ -91,6 +91,7 @@ static enum prv_verdict read_header(struct prv_verifier *v, struct td_bytes proo
     if (!prv_shape_init(&v->shape, v->key, log_rows))
         return PRV_BAD_HEIGHTS;
     prv_transcript_init(&v->transcript, v->key->set->hash);
+    v->transcript.tape = v->key->tape;
     prv_transcript_put(&v->transcript, item, count);
     return PRV_VALID;
 }
@@ -342,7 +343,7 @@ static enum prv_verdict verify(struct prv_verifier *v, struct td_bytes proof, st
             PRV_VALID)
         return verdict;
     *cut = (struct prv_cut){.header = (size_t)(v->wire.at - proof.ptr)};
-    prv_ahead_begin(&v->ahead, v->key->set, &v->wire, v->indices,
+    prv_ahead_begin(&v->ahead, v->key, &v->wire, v->indices,
                     prv_shape_log_rows(&v->shape) + v->key->set->log_blowup);
     while (cut->count == 0 || prv_part_end(v->key->set, cut->count - 1) < v->key->set->queries) {
         verdict = prv_check_part(v, cut->count);
@@ -373,6 +374,8 @@ enum prv_verdict prv_verify_cut(struct prv_cut *cut, const struct prv_key *key,
     v->publics = publics;
     v->scratch = scratch;
     enum prv_verdict verdict = verify(v, proof, cut);
+    if (key->tape != NULL && (verdict != PRV_VALID || v->ahead.state != PRV_AHEAD_CONFIRMED))
+        key->tape->count = 0;
     td_arena_rewind(scratch, mark);
     return verdict;
 }

@@ -17,7 +17,8 @@
  *
  * 1. Everything here runs on what a malicious prover sent: nothing aborts, nothing is read twice,
  *    and work is bounded by the set and the machine, not by the proof.
- * 2. It takes no memory but the scratch. */
+ * 2. It takes no memory but the scratch, and the key's tape if it has one. That must be empty, and
+ *    stays so unless the proof is valid. */
 #pragma once
 
 #include "base/core/arena.h"

@@ -172,9 +172,12 @@ static enum td_error fill(struct tracing *t, const struct prv_job *job, uint32_t
     if (in->circuit == PRV_CIRCUIT_LAST)
         return prv_last_trace(&t->made, circuits, &in->statement, child, job->arena, job->pool,
                               flags);
-    if (in->circuit < PRV_CIRCUIT_FINAL)
-        return prv_leaf_trace(&t->made, circuits, in->circuit, &t->a->prover->key.key, &in->leaf,
-                              child, job->arena, job->pool, flags);
+    if (in->circuit < PRV_CIRCUIT_FINAL) {
+        struct prv_key key = t->a->prover->key.key;
+        key.tape = in->tape;
+        return prv_leaf_trace(&t->made, circuits, in->circuit, &key, &in->leaf, child, job->arena,
+                              job->pool, flags);
+    }
     exec_statement_digest(&digest, &in->statement);
     return prv_final_circuit_trace(&t->made, circuits, &digest, child, job->arena, job->pool,
                                    flags);

@@ -50,6 +50,7 @@ struct node_circuit_input {
     struct prv_span_proof children[PRV_JOIN_CHILDREN];
     uint32_t child_count;
     bool is_verified; /* a leaf's child, by this process: never true for a proof from a store */
+    struct prv_tape *tape; /* of that verification, or NULL */
 };
 
 /* TD_E_SIGNATURE: child *bad_child is no proof of what is claimed for it.  TD_E_RANGE: the claims

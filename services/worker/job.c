@@ -137,7 +137,8 @@ static enum td_error prove_segment(struct node_proof *out, struct node_aggregato
                                                    job->after, job->first == 1, own.publics},
                                           .children = {{.proof = {own.bytes, own.len}}},
                                           .child_count = 1,
-                                          .is_verified = true};
+                                          .is_verified = true,
+                                          .tape = &own.tape};
     if (err == TD_OK && !leads_as_claimed(a, job, &in.leaf, &own)) {
         snprintf(text, NODE_PROVER_TEXT_BYTES, "its segment does not lead where the job says");
         err = TD_E_MALFORMED;

@@ -239,11 +239,13 @@ static enum td_error prove(struct run *r, const struct node_prover *p, const str
     if (err != TD_OK || task->program == NULL)
         return err;
     measure(r->out, task->program->key.machine, &trace);
-    err = r->gpu != NULL ? prove_on_gpu(r, p, task->program, &trace, &job, &proof)
-                         : prv_prove(&proof, task->program, trace.main, trace.publics, &job);
+    struct prv_program program = *task->program;
+    program.key.tape = &r->out->tape;
+    err = r->gpu != NULL ? prove_on_gpu(r, p, &program, &trace, &job, &proof)
+                         : prv_prove(&proof, &program, trace.main, trace.publics, &job);
     r->out->peak_bytes = arena->peak;
     if (err == TD_OK)
-        return verify_and_keep(r, &task->program->key, proof, text);
+        return verify_and_keep(r, &program.key, proof, text);
     describe_error(p, err, text);
     return err;
 }
@@ -308,6 +310,8 @@ enum td_error node_prover_prove_task(struct node_proof *out, const struct node_p
     enum td_error err = TD_OK;
 
     *out = (struct node_proof){0};
+    if (task->keeps_tape)
+        out->tape = prv_tape_new(PRV_TAPE_BYTES);
     r.since_ns = td_clock_mono_ns(&r.clock);
     if (r.gpu != NULL) {
         struct td_arena mapping = node_mapping_take(r.gpu);
@@ -320,6 +324,8 @@ enum td_error node_prover_prove_task(struct node_proof *out, const struct node_p
     }
     if (r.gpu == NULL || out->gpu.counts.fallbacks > 0)
         err = prove_on_cpu(&r, p, task, text);
+    if (err != TD_OK)
+        prv_tape_free(&out->tape);
     if (err == TD_E_CANCELLED || err == TD_E_NOMEM)
         describe_error(p, err, text);
     return err;
@@ -342,5 +348,6 @@ void node_prover_idle(void)
 void node_proof_free(struct node_proof *proof)
 {
     free(proof->bytes);
+    prv_tape_free(&proof->tape);
     *proof = (struct node_proof){0};
 }

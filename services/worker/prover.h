@@ -20,6 +20,7 @@
 #include "prover/cuda/gpu.h"
 #include "prover/segment/chain.h"
 #include "prover/segment/planner.h"
+#include "prover/stark/tape.h"
 #include "prover/stark/verify.h"
 
 #define NODE_PROVER_TEXT_BYTES 240u
@@ -64,6 +65,7 @@ struct node_prover {
 struct node_proof {
     uint8_t *bytes; /* malloc'ed; node_proof_free */
     size_t len;
+    struct prv_tape tape;               /* of a segment's, for its leaf; node_proof_free */
     uint32_t output[RV32_OUTPUT_WORDS]; /* of a run, or of its last segment */
     struct td_kb publics[AIR_PUBLIC_MAX];
     uint32_t segments; /* 0: a circuit's */
@@ -126,6 +128,7 @@ struct node_task {
     uint64_t beside_bytes; /* of memory_bytes, what the caller holds outside the arena */
     struct node_room room;
     bool cpu_only;
+    bool keeps_tape; /* in the proof */
 };
 
 /* Trace, prove and verify, with p's threads, memory and GPU.  The trace's errors; TD_E_NOMEM,

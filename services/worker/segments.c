@@ -110,7 +110,8 @@ enum td_error node_prover_prove_segment(struct node_proof *out, const struct nod
                                         char text[NODE_PROVER_TEXT_BYTES])
 {
     struct tracing t = {.p = p};
-    struct node_task task = {.program = &p->key, .trace = trace_segment, .self = &t};
+    struct node_task task = {
+        .program = &p->key, .trace = trace_segment, .self = &t, .keeps_tape = true};
     struct td_arena arena;
     const char *why = "";
     uint32_t shape;

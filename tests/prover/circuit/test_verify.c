@@ -45,6 +45,8 @@ static enum td_error build_for(struct circuit *c, struct fixture *f, const uint8
         .machine = f->key.machine, .set = f->key.set, .log_rows = heights, .proof = proof};
     cr_assert(circuit_init(c, LOG_ROWS, &f->toy.arena));
     c->blank = blank;
+    if (!blank && f->key.tape != NULL)
+        c->tape = *f->key.tape;
     for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
         child.fixed_root[i] = circuit_base(c, (struct td_kb){blank ? 0 : f->key.fixed_root.w[i]});
     for (uint32_t i = 0; i < PRV_PUBLIC_COUNT; i++)
@@ -156,6 +158,41 @@ static void accepts_each_shape_under_its_key_and_public_values(enum prv_set_id i
                        PRV_BAD_TREE);
     }
     toy_free(&f.toy);
+}
+
+/* The whole tape is used, and one that is cut short does no harm. */
+static void takes_its_hashes_from_a_tape(enum prv_set_id id)
+{
+    struct fixture f;
+    fixture_init(&f, id);
+    for (uint32_t shape = 0; shape < TOY_SHAPE_COUNT; shape++) {
+        const struct td_bytes proof = prove(&f, shape, TOY_HONEST);
+        struct prv_tape tape = prv_tape_new(PRV_TAPE_BYTES);
+        struct circuit c;
+        f.key.tape = &tape;
+        expect_verdict(&f, shape, proof, PRV_VALID);
+        build(&c, &f, shape, proof);
+        cr_expect(tape.count > 0 && c.tape.count == 0, "%zu of %zu", c.tape.count, tape.count);
+
+        tape.words[tape.count - 1].v ^= 1;
+        cr_expect_not(holds(&f, shape, proof), "the last query's last root");
+        for (const size_t all = tape.count; tape.cap > 0;) {
+            tape = (struct prv_tape){.words = tape.words,
+                                     .cap = (tape.cap < all ? tape.cap : all) * 2 / 3};
+            expect_verdict(&f, shape, proof, PRV_VALID);
+        }
+        tape.cap = PRV_TAPE_BYTES / sizeof *tape.words;
+        cr_expect_neq(verdict_of(&f, td_bytes_of(proof.ptr, proof.len - 4)), PRV_VALID);
+        cr_expect_eq(tape.count, 0);
+        prv_tape_free(&tape);
+    }
+    toy_free(&f.toy);
+}
+
+Test(prover_circuit_verify, takes_its_hashes_from_a_tape)
+{
+    takes_its_hashes_from_a_tape(PRV_SET_TEST);
+    takes_its_hashes_from_a_tape(PRV_SET_TEST_PACKED);
 }
 
 /* Either of the edge's multiplicities may be zero. */
