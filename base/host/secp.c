@@ -536,6 +536,12 @@ static struct td_secp_recovery recovery_of(const struct td_secp_signed *item,
                                      .odd = item->parity == 1};
 }
 
+static void put_nonce_y(uint32_t out[8], const struct td_secp_recovery *work)
+{
+    for (unsigned k = 0; k < 8; k++)
+        out[k] = (uint32_t)(work->nonce_y.w[k / 2] >> 32 * (k % 2));
+}
+
 static void recover_by_lanes(const struct td_secp_lanes *lanes, struct td_secp_signer *out,
                              const struct td_secp_signed *items, size_t count)
 {
@@ -561,6 +567,7 @@ static void recover_by_lanes(const struct td_secp_lanes *lanes, struct td_secp_s
         td_u256_to_be(signer->xy, &work[i].key.x);
         td_u256_to_be(signer->xy + 32, &work[i].key.y);
         signer->by_vector = true;
+        put_nonce_y(signer->nonce_y, &work[i]);
         signer_found(signer);
     }
 }
@@ -604,9 +611,8 @@ void td_secp_nonce_ys(const struct td_secp *ctx, uint32_t (*ys)[8],
         ctx->lanes->nonces(work + first,
                            count - first < ctx->lanes->width ? count - first : ctx->lanes->width);
     for (size_t i = 0; i < count; i++) {
-        const bool found =
-            work[i].confirmed && items[i].parity <= 1 && td_scalar_in_range(&work[i].r);
-        for (unsigned k = 0; k < 8; k++)
-            ys[i][k] = found ? (uint32_t)(work[i].key.y.w[k / 2] >> 32 * (k % 2)) : 0;
+        memset(ys[i], 0, sizeof ys[i]);
+        if (work[i].confirmed && items[i].parity <= 1 && td_scalar_in_range(&work[i].r))
+            put_nonce_y(ys[i], &work[i]);
     }
 }

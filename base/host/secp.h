@@ -76,7 +76,8 @@ struct td_secp_signer {
     bool found;
     uint8_t xy[64]; /* the key's coordinates, big-endian: what hints for the proof are made of */
     struct td_addr addr;
-    bool by_vector; /* found without the library */
+    bool by_vector;      /* found without the library */
+    uint32_t nonce_y[8]; /* then as td_secp_nonce_ys gives it; otherwise zero */
 };
 
 /* Create a randomised context; NULL when memory or the system's randomness is unavailable. */

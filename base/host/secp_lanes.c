@@ -264,7 +264,7 @@ static void nonces(struct td_secp_recovery *list, size_t count)
     off_curve(&off, &nonce);
     for (unsigned k = 0; k < count; k++) {
         list[k].confirmed = fe_lane_is_zero(&off, k);
-        list[k].key = (struct td_secp_point){list[k].r, fe_lane(&nonce.y, k)};
+        list[k].nonce_y = fe_lane(&nonce.y, k);
     }
 }
 
@@ -307,6 +307,7 @@ static void recover(const struct td_secp_point *generator, struct td_secp_recove
         list[k].confirmed = halves_fit(&list[k].u2) && fe_lane_is_zero(&nonce_off, k) &&
                             fe_lane_is_zero(&key_off, k);
         list[k].key = (struct td_secp_point){fe_lane(&key.x, k), fe_lane(&key.y, k)};
+        list[k].nonce_y = fe_lane(&nonce.y, k);
     }
 }
 

@@ -33,6 +33,7 @@ struct td_secp_recovery {
     bool odd;
     bool confirmed;           /* out */
     struct td_secp_point key; /* out, if confirmed */
+    struct td_u256 nonce_y;   /* likewise: of R */
 };
 
 /* Is x = r at u1 * G + u2 * P, and if `exact`, is y of this parity? */
@@ -48,7 +49,7 @@ struct td_secp_lanes {
     /* One recovery in each lane; count is 1 to `width`, and all counts cost the same. */
     void (*recover)(const struct td_secp_point *generator, struct td_secp_recovery *items,
                     size_t count);
-    /* Likewise, but it finds only R, and leaves that in `key`. */
+    /* Likewise, but it finds only `nonce_y`. */
     void (*nonces)(struct td_secp_recovery *items, size_t count);
     /* One signature, whose table entries are summed across the lanes. */
     bool (*confirm)(const struct td_secp_point *generator, const struct td_secp_verification *v);

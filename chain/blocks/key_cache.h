@@ -2,7 +2,7 @@
  *
  * 1. Any thread may call find and put.  The cache has 16 parts, each with its own lock.
  * 2. A full part forgets its oldest key, whose transaction is the least likely to be waiting.
- * 3. A key takes 176 bytes.  The system provides most of that memory only as the cache fills. */
+ * 3. A key takes 208 bytes.  The system provides most of that memory only as the cache fills. */
 #pragma once
 
 #include <stdbool.h>
@@ -20,6 +20,7 @@ struct node_key {
     uint32_t parity;
     bool found; /* false: the signature has no key */
     uint8_t xy[64];
+    uint32_t nonce_y[8]; /* as in struct td_secp_signer */
 };
 
 struct node_key_cache;

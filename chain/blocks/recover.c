@@ -29,6 +29,7 @@ static void answer(struct node_key *k, const struct td_secp_signer *signer)
 {
     k->found = signer->found;
     memcpy(k->xy, signer->xy, sizeof k->xy);
+    memcpy(k->nonce_y, signer->nonce_y, sizeof k->nonce_y);
 }
 
 static void recover_one(const struct node_chain *c, struct node_key *k)
@@ -166,6 +167,13 @@ static void recover_listed(struct node_chain *c, uint32_t key_index)
     answer(&r->keys[key_index], &r->signers[at]);
 }
 
+static bool tell_ledger(struct node_chain *c, uint8_t out_xy[64], const struct node_key *key)
+{
+    memcpy(out_xy, key->xy, sizeof key->xy);
+    memcpy(c->ledger.nonce_y, key->nonce_y, sizeof key->nonce_y);
+    return key->found;
+}
+
 /* The block asks in the order of the list and leaves some out: the search goes on where it was.
  * What is not in the list costs a walk over its rest, less than recovering it. */
 bool node_chain_recovered(void *self, uint8_t out_xy[64], const struct td_hash *digest,
@@ -180,11 +188,9 @@ bool node_chain_recovered(void *self, uint8_t out_xy[64], const struct td_hash *
             continue;
         list->next = i + 1u;
         recover_listed(c, i);
-        memcpy(out_xy, list->keys[i].xy, sizeof list->keys[i].xy);
-        return list->keys[i].found;
+        return tell_ledger(c, out_xy, &list->keys[i]);
     }
     if (!node_key_cache_find(c->known, &key))
         recover_one(c, &key);
-    memcpy(out_xy, key.xy, sizeof key.xy);
-    return key.found;
+    return tell_ledger(c, out_xy, &key);
 }

@@ -8,6 +8,7 @@
 #include "base/host/poseidon2_vector.h"
 #include "base/host/secret.h"
 #include "chain/state/callees.h"
+#include "executor/crypto/words.h"
 #include "executor/genesis.h"
 #include "executor/shortcuts.h"
 #include "settlement/client/kzg.h"
@@ -408,22 +409,40 @@ static enum td_error build_off(struct node_ledger *l, const struct exec_state *s
     return err;
 }
 
-/* A square root is most of what a claim costs, and vector lanes take several at once. */
+static bool lacks_nonce(const struct exec_run_key *key)
+{
+    return key->found && exec_words_length(key->r_y, 8) == 0;
+}
+
+static bool lacks_nonces(const struct node_ledger *l)
+{
+    for (uint32_t i = 0; i < l->key_count; i++)
+        if (lacks_nonce(&l->keys[i]))
+            return true;
+    return false;
+}
+
+/* A square root is most of what a claim costs, unless recovery has left it. Vector lanes take
+ * several at once. */
 static void find_nonces(void *self, size_t group)
 {
     const struct node_ledger *l = self;
     struct exec_run_key *keys = l->keys + group * TD_SECP_NONCES_MAX;
     const size_t left = l->key_count - group * TD_SECP_NONCES_MAX;
-    const size_t count = left < TD_SECP_NONCES_MAX ? left : TD_SECP_NONCES_MAX;
+    struct exec_run_key *lacking[TD_SECP_NONCES_MAX];
+    size_t count = 0;
     struct td_secp_signed items[TD_SECP_NONCES_MAX] = {};
     uint32_t ys[TD_SECP_NONCES_MAX][8];
-    for (size_t i = 0; i < count; i++) {
-        items[i].parity = keys[i].parity;
-        memcpy(items[i].r, keys[i].r, sizeof items[i].r);
+    for (size_t i = 0; i < left && i < TD_SECP_NONCES_MAX; i++) {
+        if (!lacks_nonce(&keys[i]))
+            continue;
+        items[count].parity = keys[i].parity;
+        memcpy(items[count].r, keys[i].r, sizeof items->r);
+        lacking[count++] = &keys[i];
     }
     td_secp_nonce_ys(l->secp, ys, items, count);
     for (size_t i = 0; i < count; i++)
-        memcpy(keys[i].r_y, ys[i], sizeof ys[i]);
+        memcpy(lacking[i]->r_y, ys[i], sizeof ys[i]);
 }
 
 static enum td_error close_block(void *self, const struct exec_state *state,
@@ -433,12 +452,15 @@ static enum td_error close_block(void *self, const struct exec_state *state,
     struct td_bytes input = {0};
     enum td_error err = TD_OK;
     uint64_t begin = now(l);
-    if (l->hints && td_protocol_has_signature_batches(exec_cursor_version(cursor)))
+    const bool claims = l->hints && td_protocol_has_signature_batches(exec_cursor_version(cursor));
+    if (claims && lacks_nonces(l))
         exec_workers_run(workers_of(l), find_nonces, l,
                          (l->key_count + TD_SECP_NONCES_MAX - 1u) / TD_SECP_NONCES_MAX);
+    const bool only_copies =
+        claims && !l->slopes && !lacks_nonces(l); /* not worth waking threads */
     if (l->hints)
         err = exec_run_block_input(&input, &l->block, l->keys, l->key_count, l->slopes,
-                                   workers_of(l), &l->work);
+                                   only_copies ? NULL : workers_of(l), &l->work);
     uint64_t hinted = now(l);
     if (err == TD_OK)
         err = build(l, state, cursor, input);
@@ -482,7 +504,9 @@ static bool recover(void *self, uint8_t out_xy[64], const struct td_hash *digest
     }
     memcpy(k.r, r, sizeof k.r);
     memcpy(k.s, s, sizeof k.s);
+    memset(l->nonce_y, 0, sizeof l->nonce_y);
     k.found = ask(l, &k);
+    memcpy(k.r_y, l->nonce_y, sizeof k.r_y);
     memcpy(out_xy, k.xy, sizeof k.xy);
     l->keys[l->key_count++] = k;
     return k.found;

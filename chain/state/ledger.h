@@ -85,6 +85,8 @@ struct node_ledger {
     struct exec_kzg kzg;            /* c-kzg; the caller may set another */
     /* Who else recovers, or NULL; `keys` is filled either way. */
     const struct exec_recoverer *recoverer;
+    /* Zero when that one is asked. It may leave the signature's exec_run_key.r_y here. */
+    uint32_t nonce_y[8];
     const struct exec_shortcuts *shortcuts; /* or NULL; borrowed */
     struct node_callees *callees; /* filled by each block (callees.h), or NULL; borrowed */
     /* What witnesses are made of instead of the trees, or both NULL; keep does not touch them. */

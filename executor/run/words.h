@@ -92,7 +92,14 @@ static inline void put_u64(struct exec_run_writer *w, uint64_t v)
 static inline void put_bytes(struct exec_run_writer *w, const void *p, size_t bytes)
 {
     const uint8_t *b = p;
-    for (size_t i = 0; i < bytes; i += 4) {
+    size_t i = 0;
+    if (bytes >= 4 &&
+        w->need + bytes / 4 <= w->cap) { /* hosts are little-endian, as the guest is */
+        i = bytes / 4 * 4;
+        memcpy(w->words + w->need, b, i);
+        w->need += bytes / 4;
+    }
+    for (; i < bytes; i += 4) {
         uint32_t v = 0;
         for (size_t k = 0; k < 4 && i + k < bytes; k++)
             v |= (uint32_t)b[i + k] << (8u * k);

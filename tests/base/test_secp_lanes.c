@@ -67,6 +67,11 @@ static size_t compare_recoveries(const struct td_secp_signed items[BATCH], size_
             continue;
         cr_assert_eq(td_secp_recover_many(secp, NULL, got, items, BATCH), *found);
         for (size_t i = 0; i < BATCH; i++) {
+            uint32_t ys[2][8] = {};
+            if (got[i].by_vector)
+                td_secp_nonce_ys(secp, ys, (struct td_secp_signed[]){items[i], items[i]}, 2);
+            cr_assert_arr_eq(got[i].nonce_y, ys[0], sizeof ys[0], "path %d", (int)path);
+            memset(got[i].nonce_y, 0, sizeof got[i].nonce_y);
             by_vector += got[i].by_vector;
             got[i].by_vector = false;
         }

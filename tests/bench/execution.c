@@ -36,10 +36,26 @@ static void transfer(uint32_t from, uint32_t to, uint64_t wei)
                          .tip_cap = exec_u256_of(1),
                          .to = addrs[to],
                          .value = exec_u256_of(wei)};
-    const struct exec_recoverer by = node_chain_recoverer(bed.chain);
     bed_send(&bed, from, &tx);
-    TD_ASSERT(exec_tx_decode(&tx, &bed.arena, bed.entries[bed.count - 1u], 0) == EXEC_TX_OK);
-    TD_ASSERT(exec_tx_recover_by(&tx, &by) == EXEC_TX_OK);
+}
+
+/* Those of a small block have come one by one. */
+static void admit(void)
+{
+    const struct exec_recoverer by = node_chain_recoverer(bed.chain);
+    const uint32_t group = bed.count < NODE_RECOVER_AHEAD_MAX ? 1 : NODE_RECOVER_AHEAD_MAX;
+    static struct exec_tx txs[NODE_RECOVER_AHEAD_MAX];
+    const struct exec_tx *list[NODE_RECOVER_AHEAD_MAX];
+    for (uint32_t first = 0; first < bed.count; first += group) {
+        const uint32_t count = bed.count - first < group ? bed.count - first : group;
+        for (uint32_t i = 0; i < count; i++) {
+            TD_ASSERT(exec_tx_decode(&txs[i], &bed.arena, bed.entries[first + i], 0) == EXEC_TX_OK);
+            list[i] = &txs[i];
+        }
+        node_chain_recover_ahead(bed.chain, list, count);
+        for (uint32_t i = 0; i < count; i++)
+            TD_ASSERT(exec_tx_recover_by(&txs[i], &by) == EXEC_TX_OK);
+    }
 }
 
 /* Executes the bed's entries, and sets the nanoseconds that each took. */
@@ -48,12 +64,14 @@ static void run_block(double *own_ns, double *all_ns)
     static struct td_hash hashes[BLOCK_TXS];
     struct node_executed e;
     const uint32_t count = bed.count;
+    admit();
     bed_block(&bed, false);
     struct node_blob *payload = node_blob_copy(td_bytes_of(bed.payload, bed.payload_len));
     TD_ASSERT(payload != NULL);
     TD_ASSERT(node_chain_payload_valid(bed.genesis, &bed.header, node_blob_view(payload), hashes));
     const uint64_t own = bench_now_ns(BENCH_CPU), all = bench_now_ns(BENCH_PROCESS);
-    node_chain_announce(bed.chain, bed.header.height, payload);
+    if (count >= NODE_LOOKAHEAD_ENTRIES_MIN) /* as in a node */
+        node_chain_announce(bed.chain, bed.header.height, payload);
     TD_ASSERT(node_chain_execute(bed.chain, &bed.header, node_blob_view(payload), hashes, &e) ==
               TD_OK);
     *own_ns = (double)(bench_now_ns(BENCH_CPU) - own) / count;

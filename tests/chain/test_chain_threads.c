@@ -155,6 +155,26 @@ Test(chain_threads, so_are_the_hints_for_provers)
     expect_same_with_any_threads(20, true);
 }
 
+/* Only keys that were recovered together come with their nonce points. */
+Test(chain_threads, so_are_claims_with_nonce_points_from_recovery)
+{
+    for (uint32_t version = 2; version < 4; version++) {
+        struct node_executed e;
+        bed.raise = true;
+        bed_block(&bed, true);
+        cr_assert_eq(bed_execute(&bed, &e), TD_OK);
+        bed_commit(&bed, &e);
+        node_executed_free(&e);
+    }
+    const uint32_t receipts = add_mixed(40);
+    admit(bed.count, 3);
+    struct node_blob *payload = close_block(false);
+    bed.chain->ledger.hints = true;
+    const struct outcome plain = by_ledger(node_blob_view(payload), NULL);
+    cr_expect(same(by_chain(payload), plain) && plain.tx_count == receipts);
+    node_blob_drop(payload);
+}
+
 Test(chain_threads, the_next_block_is_prepared_while_one_runs)
 {
     enum { BLOCKS = 5 };
