@@ -11,7 +11,7 @@
 
 #include "base/core/poseidon2.h"
 
-#define PRV_TAPE_BYTES ((size_t)12 << 20) /* a segment's takes up to 9 MB, and a leaf's 2 */
+#define PRV_TAPE_BYTES ((size_t)12 << 20) /* about twice the bytes of a segment's proof */
 
 /* All zero: it takes nothing. */
 struct prv_tape {
