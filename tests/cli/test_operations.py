@@ -91,8 +91,9 @@ class Operations(Case):
         self.assertEqual({"--governor", "--council", "--owner"} & verify, {"--governor"})
 
     def test_configurations_of_the_manual_are_read(self):
-        """tests/testnet runs the scenarios, and tests/services the offers."""
-        found = [(page, text) for page, text in blocks("toml") if not re.search(r"^\[(network|\[offer)", text, re.M)]
+        """tests/testnet and tests/sim run the scenarios, and tests/services the offers."""
+        others = re.compile(r"^\[(network|\[(offer|command|fault))", re.M)
+        found = [(page, text) for page, text in blocks("toml") if not others.search(text)]
         self.assertGreater(len(found), 15)
         for page, text in found:
             with self.subTest(page=page, text=text):
