@@ -273,7 +273,8 @@ static int wait_or_fail(struct l1_txmgr *m, const char *what, const struct l1_pr
     const bool lasts = m->wrong_s != 0 && l1_now_s() - m->wrong_s >= patience_s;
     if (is_too_dear(m) && now->stage < L1_STAGE_SENT)
         return fail(m, NODE_EXIT_CHECK_FAILED,
-                    "%s is not sent: %s\nUse another node, or raise --max-fee", what, m->error);
+                    "%s is not sent: %s\nUse another node, or raise --max-fee if not --fast", what,
+                    m->error);
     if (lasts && poor)
         return fail_underfunded(m, what);
     if (lasts && now->too_large)

@@ -35,7 +35,7 @@ export function withSettings(chain: Chain, { contract, trusted }: Partial<ChainP
   return {
     ...chain,
     ...(contract && { contracts: withAdvice({ ...chain.contracts, ...pinOf(contract, chain.sourceId) }) }),
-    ...(trusted !== undefined && { custom: { ...chain.custom, trusted } }),
+    custom: { ...chain.custom, trusted: trusted ?? chain.custom?.trusted === true },
   };
 }
 
@@ -63,7 +63,7 @@ export function defineTandemChain({
     sourceId,
     contracts,
     formatters,
-    ...(trusted && { custom: { trusted } }),
+    custom: { trusted: trusted === true },
   };
 }
 

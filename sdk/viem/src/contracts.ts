@@ -47,9 +47,13 @@ export function hasLocalNode({ transport, chain }: ChainClient): boolean {
   return (transports?.map(({ value }) => value?.url) ?? [url ?? chain.rpcUrls.default.http[0]]).every(isLoopback);
 }
 
-/** Whether what the client's endpoint says of a transaction counts. An endpoint of L1 is trusted. */
+/**
+ * Whether what the client's endpoint says of a transaction counts. An endpoint of L1 is trusted. A missing `sourceId`
+ * alone does not mark L1, since `fetchChain` has that from the node.
+ */
 export function isTrusted(client: ChainClient): boolean {
-  return client.chain.sourceId === undefined || client.chain.custom?.trusted === true || hasLocalNode(client);
+  const { custom, sourceId, contracts } = client.chain;
+  return (custom?.trusted ?? (sourceId === undefined && !contracts?.tandem)) === true || hasLocalNode(client);
 }
 
 async function find(client: BridgeClient): Promise<Contracts> {
@@ -59,7 +63,7 @@ async function find(client: BridgeClient): Promise<Contracts> {
     } = client,
     // A definition written for the OP Stack calls it `portal`. The copy lacks the getters of withAdvice.
     pinned = contracts?.tandem ?? { ...contracts }.portal;
-  if (!pinned && !hasLocalNode(client)) {
+  if (!pinned && client.chain.custom?.trusted !== true && !hasLocalNode(client)) {
     throw new TandemError(
       "A remote node is not trusted to name the chain's contract on L1. Give it as `contract`, as its founders publish it.",
     );

@@ -7,6 +7,7 @@ import {
   type TransactionSerializable,
   BaseError,
   ChainMismatchError,
+  InsufficientFundsError,
   formatEther,
   keccak256,
   toHex,
@@ -16,7 +17,7 @@ import { estimateGas, getCode, getTransactionCount, sendTransaction } from "viem
 import { type ChainClient, isTrusted } from "./contracts.js";
 import { NotInBlockError, TandemError, decodeRevert } from "./errors.js";
 import { followTransaction } from "./follow.js";
-import { type Noting, isShown, once } from "./unreported.js";
+import { type Noting, isShown, once, unreported } from "./unreported.js";
 import { afterOwnWrites, inTurn, lagOf, recall, remember, sleep } from "./writes.js";
 
 export type Call = { to: Address; data?: Hex; value?: bigint };
@@ -173,7 +174,11 @@ export async function sendNow(
     };
     const hash = await sendTransaction(client, { account: telling(account, tell), ...call, gas, nonce }).catch(
       async (error: unknown) => {
-        if (signed && (await isShown(client, signed).catch(() => false))) return signed; // only the answer was lost
+        const shown = signed && (await isShown(client, signed).catch(() => undefined));
+        if (signed && shown) return signed; // only the answer was lost
+        // Once another payment has used its nonce, a refused one would pass for sent.
+        const isPoor = error instanceof BaseError && error.walk((cause) => cause instanceof InsufficientFundsError);
+        if (signed && shown === false && isPoor && isTrusted(client)) unreported.delete(signed);
         if (account.type === "local")
           throw (error instanceof BaseError && error.walk((cause) => cause instanceof TandemError)) || error;
         if (!isRefusal(error)) note?.(name, toHex(crypto.getRandomValues(new Uint8Array(32))), { isUnnamed: true });

@@ -127,9 +127,11 @@ function behind(answer, settings) {
 
 /** The same under a name of loopback that the package does not know as one. */
 async function remote(answer = () => undefined, trusted = undefined) {
+  // A node can withhold L1's chain id, and only one that is trusted names the contract.
+  const rpcUrls = { default: { http: ["http://node.localhost"] } };
   const { chain } = await connect({
-    chain: { ...client.chain, contracts: {}, rpcUrls: { default: { http: ["http://node.localhost"] } } },
-    contract: (await client.getContracts()).chain.address,
+    chain: { ...client.chain, sourceId: undefined, contracts: {}, rpcUrls },
+    contract: trusted ? undefined : (await client.getContracts()).chain.address,
     trusted,
   });
   return behind(answer, { chain }).extend(tandemActions({ l1 }));
@@ -216,6 +218,15 @@ async function paysOnceAfterAReplacement() {
   await client.withdraw({ amount: 6n, again: hash });
 }
 
+async function paysAfterARefusal() {
+  const poor = behind(({ method }) => {
+    if (method === "eth_sendRawTransaction") throw Object.assign(new Error("insufficient funds"), { code: -32000 });
+  }).extend(tandemActions({ l1 }));
+  await assert.rejects(poor.withdraw({ amount: 9n }), /insufficient funds/);
+  await client.withdraw({ amount: 10n });
+  await client.withdraw({ amount: 9n });
+}
+
 async function doubtsARemoteNode() {
   const reverts = async (call) => {
     const receipt = call.method === "eth_getTransactionReceipt" && (await client.request(call));
@@ -274,6 +285,7 @@ if (own) {
   await tellsTheHashAlthoughTheNodeDoesNotAnswer();
   await paysOnceAfterALostAnswer();
   await paysOnceAfterAReplacement();
+  await paysAfterARefusal();
   await doubtsARemoteNode();
   await checksADepositWithGas();
   await refusesAnotherTokensTwin();
