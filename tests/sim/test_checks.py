@@ -112,8 +112,8 @@ class Planted(unittest.TestCase):
         both = ("set -e; cd; (umask 077; echo $PRIVATE_KEY >key); for way in deposit withdraw; do "
                 "tandem bridge $way 3ether --no-wait --home . --sender key --rpc $RPC_URL --l1 $L1_RPC_URL; done")
         self.file.write_text(ROLLUP + "deposits = true\n" + PAYS + command("others", both))
-        self.assertIn("the bridge holds the difference, with what others may still claim",
-                      run(TANDEM, "testnet", "run", self.file, "--virtual", "--seed", 1, env={"TMPDIR": self.dir}).stdout)
+        done = run(TANDEM, "testnet", "run", self.file, "--virtual", "--seed", 1, env={"TMPDIR": self.dir})
+        self.assertIn("the bridge holds the difference, with what others may still claim", done.stdout)
 
     def test_an_order_that_nobody_fills_is_claimed_in_the_end(self):
         self.file.write_text(ROLLUP + "filler = true\n" + table("user", does="withdraw-fast", for_="1s")
