@@ -70,13 +70,15 @@ class Linux(unittest.TestCase):
 
     def check(self, *words):
         """The run outside shows that the program expects what Linux does."""
-        run(*words, env={"TMPDIR": self.dir})
+        for line in run(*words, env={"TMPDIR": self.dir}).stdout.splitlines():
+            if line.startswith("SKIP"):
+                print(f"{line} (outside the simulator)")
         one, again, other = (run(TANDEM, "sim", "run", "--seed", seed, "--", *words) for seed in (1, 1, 2))
         self.assertEqual((one.stdout, digest(one)), (again.stdout, digest(again)))
         return one.stdout, other.stdout
 
     def test_python(self):
-        self.check(sys.executable, "-B", PROGRAMS / "calls.py")
+        self.assertNotIn("SKIP", self.check(sys.executable, "-B", PROGRAMS / "calls.py")[0])
 
     @unittest.skipUnless(shutil.which("node"), "no Node.js here")
     def test_node(self):

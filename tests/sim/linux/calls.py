@@ -348,4 +348,7 @@ class Timers(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    result = unittest.main(exit=False).result
+    for case, reason in result.skipped:
+        print(f"SKIP {case.id()}: {reason}")
+    raise SystemExit(not result.wasSuccessful())
