@@ -1,10 +1,13 @@
 /* Control frames, this module's own.
  *
- *     0xf0 ping    u64 nonce
- *     0xf1 pong    u64 nonce of the ping
- *     0xf2 peers   u8 count 1 .. 32 ‖ count * (u16 length ‖ address record of a validator)
+ *     0xf0 ping      u64 nonce
+ *     0xf1 pong      u64 nonce of the ping
+ *     0xf2 peers     u8 count 1 .. 32 ‖ count * (u16 length ‖ address record of a validator)
+ *     0xf3 services  u8 P2P_SERVICE_* bits  [P-14.23]
  *
- * A nonce is drawn at random: a pong that was not asked for, or comes early, says nothing. */
+ * A nonce ends in 24 random bits: a pong that was not asked for, or comes early, says nothing.
+ * It begins with P2P_PING_MARK.  Release 0.5 drops a peer for a frame that it does not know and for
+ * a longer Hello, but returns any nonce, so this is where a node can show that it knows more. */
 #include <sodium.h>
 #include <string.h>
 
@@ -19,6 +22,8 @@ size_t p2p_control_bytes_max(uint8_t kind)
         return 9;
     case P2P_PEERS:
         return P2P_CONTROL_BYTES_MAX;
+    case P2P_SERVICES:
+        return 2;
     default:
         return 0;
     }
@@ -109,6 +114,24 @@ static void take_peers(struct p2p_conn *c, struct td_reader *in, uint64_t now_ns
     }
 }
 
+/* Without memory the next tick tries again. */
+static void tell_services(struct p2p_conn *c)
+{
+    const uint8_t frame[] = {P2P_SERVICES, c->net->services};
+    if (!c->info.knows_services || c->services_told == c->net->services || c->services != NULL)
+        return;
+    c->services = p2p_body_new(td_bytes_of(frame, sizeof frame));
+    if (c->services == NULL)
+        return;
+    c->services_told = c->net->services;
+    p2p_conn_dirty(c);
+}
+
+void p2p_net_set_services(struct p2p_net *net, uint8_t services)
+{
+    net->services = services;
+}
+
 void p2p_control_take(struct p2p_conn *c, struct td_bytes body)
 {
     struct td_reader in;
@@ -119,8 +142,14 @@ void p2p_control_take(struct p2p_conn *c, struct td_bytes body)
         take_peers(c, &in, now_ns);
         if (c->doomed)
             return;
+    } else if (kind == P2P_SERVICES) {
+        c->info.services = td_get_u8(&in);
     } else {
         uint64_t nonce = td_get_u64(&in);
+        if (kind == P2P_PING && (nonce & ~P2P_PING_RANDOM) == P2P_PING_MARK) {
+            c->info.knows_services = true;
+            tell_services(c);
+        }
         if (kind == P2P_PONG && c->ping_nonce != 0 && nonce == c->ping_nonce) {
             c->info.rtt_ns = now_ns > c->ping_sent_ns ? now_ns - c->ping_sent_ns : 1;
             c->ping_nonce = 0;
@@ -150,8 +179,9 @@ static bool ping_is_due(const struct p2p_conn *c, uint64_t now_ns)
 void p2p_control_tick(struct p2p_conn *c, uint64_t now_ns)
 {
     const struct p2p_timing *t = &c->net->timing;
+    tell_services(c);
     if (ping_is_due(c, now_ns)) {
-        randombytes_buf(&c->ping_nonce, sizeof c->ping_nonce);
+        c->ping_nonce = P2P_PING_MARK | (randombytes_random() & P2P_PING_RANDOM);
         c->ping_sent_ns = now_ns;
         c->ping = nonce_body(P2P_PING, c->ping_nonce);
         p2p_conn_dirty(c);

@@ -18,7 +18,7 @@
  * 6. What peers ask of memory: P2P_PEERS_MAX * (one frame being received + queues).  Only peers
  * that have said Hello get more than 1 KiB.
  * 7. Frames whose first byte is P2P_CONTROL_FIRST or above are this module's own: ping, pong, peer
- *    exchange (signed records of validators, at most 32 a frame, one frame a minute).
+ *    exchange (signed records of validators, at most 32 a frame, one frame a minute), services.
  * 8. Static peers (from the config) are dialled for ever, backoff 100 ms .. 30 s with jitter, and
  *    are never displaced by strangers; learnt ones are dialled while there is room.  Seeds are
  *    dialled until they have answered once, and again whenever few peers are left.
@@ -49,6 +49,9 @@
 /* The host in the record of a node that cannot be dialled.  A record needs one, and release 0.1
  * would dial 0.0.0.0; this name never resolves (RFC 6761). */
 #define P2P_NO_HOST "none.invalid"
+
+/* What a node offers besides blocks.  Nobody checks the claim. */
+#define P2P_SERVICE_PROVER 1u /* it has workers, and takes turns to prove */
 
 enum p2p_class { P2P_CONSENSUS, P2P_BLOCKS, P2P_TX, P2P_CLASSES };
 
@@ -102,6 +105,8 @@ struct p2p_peer_info {
     char host[P2P_HOST_BYTES_MAX + 1u]; /* the far end's address as connected */
     uint16_t port;
     bool outgoing;
+    bool knows_services;       /* its release can tell them, as its first ping has shown */
+    uint8_t services;          /* P2P_SERVICE_* bits, as it last claimed */
     uint64_t since_ns, rtt_ns; /* rtt 0: not measured yet */
     uint64_t bytes_in, bytes_out, frames_in, frames_out, dropped;
     int32_t score;
@@ -128,6 +133,10 @@ uint16_t p2p_net_port(const struct p2p_net *net);
  * was introduced as another validator, or as none, end before this returns, and `down` is called
  * for them.  Not from inside a callback. */
 void p2p_net_set_self(struct p2p_net *net, const struct p2p_record *self, bool reconnect);
+
+/* Replaces this node's P2P_SERVICE_* bits, none at first.  Peers that know of services are told
+ * within a second, and so are those that connect later. */
+void p2p_net_set_services(struct p2p_net *net, uint8_t services);
 
 /* Body shared by all peers it goes to: counted, freed with the last. */
 struct p2p_body;

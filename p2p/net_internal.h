@@ -3,7 +3,7 @@
  *     net.c ── listener, tick, peers by number ──▶ conn.c ── one connection, receiving
  *       │                                            ├─ send.c ── sealing and writing ─▶ queue.c
  *     dial.c ── who to connect to, when              ├─ hello.c ── codec of Hello
- *     score.c ── penalties and bans                  └─ exchange.c ── ping, pong, peers
+ *     score.c ── penalties and bans                  └─ exchange.c ── ping, pong, peers, services
  *     book.c ── learnt addresses on disk
  *     relay.c ── connections from relays, until their header (proxy.c) has come
  *
@@ -232,7 +232,9 @@ struct p2p_conn {
 
     /* sending */
     struct p2p_queue queue[P2P_CLASSES];
-    struct p2p_body *hello, *pong, *ping, *peers; /* at most one of each waits, before the queues */
+    /* At most one of each waits, before the queues. */
+    struct p2p_body *hello, *pong, *ping, *peers, *services;
+    uint8_t services_told; /* by the newest such frame */
     struct p2p_body *sending;
     size_t sending_at;
     uint8_t *out; /* sealed and not taken by the socket yet */
@@ -256,6 +258,7 @@ struct p2p_net {
     uint8_t prologue[P2P_PROLOGUE_BYTES];
     int listen_fd;
     uint16_t port;
+    uint8_t services;
     bool ban_loopback; /* tests: one machine's processes share these addresses, so they are not */
     bool has_events, accept_paused;
     uint64_t accept_resume_ns;
@@ -424,6 +427,10 @@ bool p2p_learn_wants(const struct p2p_net *net, const struct p2p_record *record)
 #define P2P_PING 0xf0u
 #define P2P_PONG 0xf1u
 #define P2P_PEERS 0xf2u
+#define P2P_SERVICES 0xf3u
+/* The first five bytes of a ping's nonce, "TdSv1", if its sender takes P2P_SERVICES. */
+#define P2P_PING_MARK UINT64_C(0x5464537631000000)
+#define P2P_PING_RANDOM UINT64_C(0xffffff)
 #define P2P_PEERS_FRAME_MAX 32u
 #define P2P_CONTROL_BYTES_MAX (2u + P2P_PEERS_FRAME_MAX * (2u + P2P_RECORD_BYTES_MAX))
 

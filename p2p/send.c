@@ -53,6 +53,8 @@ static struct p2p_body *choose(struct p2p_conn *c)
         return one(&c->pong);
     if (c->ping != NULL)
         return one(&c->ping);
+    if (c->services != NULL)
+        return one(&c->services);
     struct p2p_body *body = p2p_queue_pop(&c->queue[P2P_CONSENSUS]);
     if (body == NULL && c->peers != NULL)
         return one(&c->peers);
@@ -166,7 +168,8 @@ void p2p_conn_write(struct p2p_conn *c)
 
 void p2p_conn_send_reset(struct p2p_conn *c)
 {
-    struct p2p_body **const ONES[] = {&c->hello, &c->pong, &c->ping, &c->peers, &c->sending};
+    struct p2p_body **const ONES[] = {&c->hello, &c->pong,     &c->ping,
+                                      &c->peers, &c->services, &c->sending};
     for (size_t i = 0; i < sizeof ONES / sizeof ONES[0]; i++)
         p2p_body_drop(one(ONES[i]));
     for (int k = 0; k < P2P_CLASSES; k++)

@@ -112,9 +112,11 @@ TD_MUST_CHECK enum td_error store_jobs_connect(struct store_jobs **out, const ch
                                                const struct td_clock *clock,
                                                struct store_error *error);
 /* Whether these two would open the store, which is neither migrated nor changed.  TD_E_NOTFOUND: it
- * would be made. */
-TD_MUST_CHECK enum td_error store_jobs_check_file(const char *path, struct store_error *error);
+ * would be made.  *workers gets the number that are alive by `clock`, or 0. */
+TD_MUST_CHECK enum td_error store_jobs_check_file(const char *path, const struct td_clock *clock,
+                                                  uint64_t *workers, struct store_error *error);
 TD_MUST_CHECK enum td_error store_jobs_check_server(const char *url, const char *schema,
+                                                    const struct td_clock *clock, uint64_t *workers,
                                                     struct store_error *error);
 /* NULL is allowed. */
 void store_jobs_close(struct store_jobs *jobs);

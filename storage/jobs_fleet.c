@@ -146,6 +146,15 @@ static void take_worker(struct store_call *call, void *out, size_t index,
     take_device(call, &worker->device, 0, row + 5);
 }
 
+enum td_error store_fleet_count(struct store_jobs *jobs, uint64_t now_ms, uint64_t *count,
+                                struct store_error *error)
+{
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_READ, error);
+    now_ms = store_call_clock(&call, now_ms);
+    *count = store_call_number(&call, SQL_WORKERS_ALIVE "$1", SQL_WITH(SQL_NUMBER(now_ms)));
+    return store_call_end(&call);
+}
+
 enum td_error store_fleet_get(struct store_jobs *jobs, uint64_t now_ms, struct store_fleet *out,
                               struct store_error *error)
 {

@@ -61,6 +61,10 @@ TD_MUST_CHECK enum td_error store_jobs_report(struct store_jobs *jobs, const cha
                                               const struct store_device *device, uint64_t now_ms,
                                               struct store_error *error);
 
+/* Counts the workers that are not gone, with one small query; 0 after a failure. */
+TD_MUST_CHECK enum td_error store_fleet_count(struct store_jobs *jobs, uint64_t now_ms,
+                                              uint64_t *count, struct store_error *error);
+
 /* Takes no lock, so its parts may be moments apart.  Cost: linear in jobs and history. */
 TD_MUST_CHECK enum td_error store_fleet_get(struct store_jobs *jobs, uint64_t now_ms,
                                             struct store_fleet *out, struct store_error *error);

@@ -128,6 +128,11 @@ void store_job_text(char out[STORE_JOB_TEXT_BYTES], struct td_bytes text);
 
 /* ---- jobs_fleet.c; times are the store's */
 
+/* Followed by a time, it counts the workers that are not gone then.  The table exists from this
+ * version of a store on. */
+#define SQL_WORKERS_ALIVE "SELECT count(*) FROM workers WHERE alive >= "
+#define STORE_WORKERS_VERSION 4
+
 /* The worker counts as alive until then.  A step forward below slack_ms is not worth a write. */
 void store_fleet_heartbeat(struct store_call *call, const char *worker, uint64_t until_ms,
                            uint64_t slack_ms);

@@ -12,8 +12,10 @@ enum td_error store_jobs_connect(struct store_jobs **out, const char *url, const
 }
 
 enum td_error store_jobs_check_server(const char *url, const char *schema,
+                                      const struct td_clock *clock, uint64_t *workers,
                                       struct store_error *error)
 {
     struct store_jobs *none;
-    return store_jobs_connect(&none, url, schema, false, NULL, error);
+    *workers = 0;
+    return store_jobs_connect(&none, url, schema, false, clock, error);
 }

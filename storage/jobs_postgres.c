@@ -9,6 +9,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/log.h"
+#include "storage/jobs_fleet.h"
 #include "storage/jobs_internal.h"
 
 /* Without a byte either way for so long the server hangs: time to write the largest artefact at
@@ -495,10 +496,14 @@ enum td_error store_jobs_connect(struct store_jobs **out, const char *url, const
 }
 
 enum td_error store_jobs_check_server(const char *url, const char *schema,
+                                      const struct td_clock *clock, uint64_t *workers,
                                       struct store_error *error)
 {
     struct store_jobs *jobs;
-    const enum td_error err = open_server(&jobs, url, schema, OPEN_CHECK, NULL, error);
+    enum td_error err = open_server(&jobs, url, schema, OPEN_CHECK, clock, error);
+    *workers = 0;
+    if (err == TD_OK)
+        err = store_fleet_count(jobs, td_clock_wall_ms(clock), workers, error);
     store_jobs_close(jobs);
     return err;
 }

@@ -1,6 +1,7 @@
 /* The job store in an SQLite file. */
 #define _POSIX_C_SOURCE 200809L
 #include <fcntl.h>
+#include <inttypes.h>
 #include <libgen.h>
 #include <limits.h>
 #include <poll.h>
@@ -353,16 +354,24 @@ enum td_error store_jobs_open(struct store_jobs **out, const char *path, bool cr
     return TD_OK;
 }
 
-enum td_error store_jobs_check_file(const char *path, struct store_error *error)
+enum td_error store_jobs_check_file(const char *path, const struct td_clock *clock,
+                                    uint64_t *workers, struct store_error *error)
 {
     sqlite3 *db;
-    int64_t version = 0, sum;
+    char count_sql[96];
+    int64_t version = 0, sum, alive = 0;
+    *workers = 0;
     enum td_error err = store_sql_inspect(&db, path, error);
     if (err != TD_OK)
         return err;
     int rc = read_version(db, true, &version);
     if (rc == SQLITE_OK && version > 0) /* reads every job, but no input or proof */
         rc = store_sql_number(db, "SELECT total(kind) FROM jobs", &sum);
+    (void)snprintf(count_sql, sizeof count_sql, SQL_WORKERS_ALIVE "%" PRIu64,
+                   td_clock_wall_ms(clock));
+    if (rc == SQLITE_OK && version >= STORE_WORKERS_VERSION)
+        rc = store_sql_number(db, count_sql, &alive);
+    *workers = (uint64_t)alive;
     err = refusal(error, path, db, rc);
     sqlite3_close(db);
     return err;

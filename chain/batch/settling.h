@@ -4,7 +4,7 @@
  *     {"committed":3,"proven":1,"finalized":1,"closed":5,      counts of batches: on L1; here
  *      "lastBlock":{"committed":120,"proven":40,"finalized":40,"closed":160,
  *                   "proof":40,"safe":40,"sure":40},
- *      "finalState":"0x…","timeMs":…,"dayUnits":…,
+ *      "finalState":"0x…","timeMs":…,"dayUnits":…,"workers":2,                      that are alive
  *      "proving":{"batches":[1,2],"stage":"last join","part":0.42,"secondsLeft":85,    or null
  *                 "segments":{"done":2,"total":2},
  *                 "stages":[{"stage":"execution","jobs":2,"done":2,"running":0,"failures":0},…]},

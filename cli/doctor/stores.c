@@ -114,14 +114,28 @@ static void check_archive(struct doctor *d)
 
 /* ---- the other daemons' */
 
+/* Only a warning: one prover is enough for a chain, and workers may start after the node. */
+static void check_workers(struct doctor *d, uint64_t workers)
+{
+    if (workers > 0)
+        doctor_say(d, "workers", DOCTOR_PASS, "%" PRIu64 " alive", workers);
+    else if (doctor_has_l1(d))
+        doctor_say(d, "workers", DOCTOR_WARN,
+                   "none is alive, so this node proves nothing: run `tandem prover work`, or set "
+                   "prover.mode = \"off\" if others prove");
+}
+
 static void check_jobs(struct doctor *d)
 {
     struct store_error why;
-    const enum td_error err = prover_store_check(&d->cli.config, d->cli.home, &why);
-    if (err == TD_OK || err == TD_E_NOTFOUND)
-        doctor_say(d, "job store", DOCTOR_PASS, "%s", err == TD_OK ? "opens" : "will be made");
-    else
+    uint64_t workers;
+    const enum td_error err = prover_store_check(&d->cli.config, d->cli.home, &workers, &why);
+    if (err != TD_OK && err != TD_E_NOTFOUND) {
         doctor_say(d, "job store", DOCTOR_FAIL, "%s", why.text);
+        return;
+    }
+    doctor_say(d, "job store", DOCTOR_PASS, "%s", err == TD_OK ? "opens" : "will be made");
+    check_workers(d, workers);
 }
 
 static void check_replica(struct doctor *d, const char *name)

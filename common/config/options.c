@@ -201,8 +201,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "no effect: every finished proof is checked"),
     INTEGER(PROVER_RETRIES, "prover", "retries", "3", 0, 100, "further attempts at a failed job"),
     DURATION(PROVER_TAKEOVER_AFTER, "prover", "takeover_after", "10m", 0, 24 * HOUR,
-             "time that each validator has to prove a batch before the next one does, from the "
-             "leader of its last block on; a chain's only prover sets 0s"),
+             "time that each validator has to prove a batch before the next one does; those with "
+             "workers go first"),
     INTEGER(PROVER_MAX_LAG_BLOCKS, "prover", "max_lag_blocks", "86400", 0, 100000000,
             "unproven blocks at which no transactions are taken; 0: no limit"),
     /* A day of five million units a second. */

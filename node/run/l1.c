@@ -9,6 +9,8 @@
 
 #define HELD_GRACE_NS UINT64_C(10000000000)
 #define HELD_AGAIN_NS UINT64_C(60000000000)
+/* A daemon that has said nothing for so long will give its workers no jobs. */
+#define CLAIM_MS 60000u
 
 /* Tags never move back, nor beyond what this node knows. */
 static void raise_to(_Atomic uint64_t *height, uint64_t to, uint64_t latest)
@@ -120,6 +122,8 @@ static uint64_t look_at_settle(struct run *r)
     }
     if (r->settles)
         log_held_up(r);
+    run_exchange_claims(r, read && r->settling.age_ms < CLAIM_MS &&
+                               json_integer_value(json_object_get(status, "workers")) > 0);
     json_decref(status);
     return read ? s.day_units : 0;
 }

@@ -39,6 +39,9 @@ struct run {
     struct run_earnings *earnings;   /* NULL until a page asks for them */
     uint64_t settled_ms;             /* wall time of the last status of `tandem settle`; 0: none */
     uint64_t held_ns, held_said_ns;  /* since when settlement is held up; last logged; 0: not */
+    uint64_t claims_looks;           /* one a second since the net opened */
+    struct td_hash claims_written;   /* of the list in data/l1; zero: none since the start */
+    bool claims_failed;              /* it cannot be written, and that was logged */
     char stalled[NODE_REASON_BYTES]; /* why; empty: blocks come */
     uint64_t stalled_ns;             /* when that was said last */
 };
@@ -69,6 +72,8 @@ json_t *run_json_list(const struct run *r, enum node_option option);
 bool run_portal(const struct run *r, struct node_http_request *q, const char *path);
 /* Read how far L1 is. */
 void run_look_at_l1(struct run *r);
+/* Tells peers whether `tandem settle` has workers, and writes down for it what they say. */
+void run_exchange_claims(struct run *r, bool has_workers);
 /* End the loop if L1 has left the era, or the key is done with it. */
 void run_look_at_era(struct run *r);
 /* Log why there are no blocks, when that is so: at once when it changes, else once a minute. */

@@ -95,6 +95,7 @@ bool settle_is_my_proof(struct settle *s, struct node_turn *turn,
     uint32_t place;
     if (!find_place(s, b, &place))
         return false;
+    place = s->hurry ? 0 : settle_prover_place(s, &s->signers, b);
     return node_turn_is_mine(turn, b->closed.number, place,
                              settle_option_ms(s, NODE_OPT_PROVER_TAKEOVER_AFTER),
                              settle_now_ms()) ||

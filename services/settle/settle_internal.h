@@ -12,6 +12,7 @@
  *     settle_rewards.c   cursors of finalized proofs, for Rewards
  *     settle_plan.c    which batches a proof covers; their jobs, made by a thread of its own
  *     settle_prove.c   from committed batches to a proof that L1 has accepted
+ *     settle_provers.c  which validators have workers, and so prove first
  *     settle_unsent.c  proofs that wait for the end of a fault freeze
  *     settle_wrap.c    pairing proofs, and falling back to a hash proof
  *     settle_mock.c    a local network's batches, which L1 accepts without proofs
@@ -96,6 +97,7 @@ struct settle_proving {
     uint64_t again_ms;               /* no new graph and no new connection before */
     char trouble[SETTLE_TEXT_BYTES]; /* and why */
     struct node_turn turn, undone;
+    uint64_t workers, count_ms; /* that are alive; when they are counted again */
     struct prover_outlook outlook;
     struct l1_proof proof; /* zeroed until the job is done */
     struct settle_wrap wrap;
@@ -528,6 +530,17 @@ bool settle_falls_short(const struct settle *s, const struct settle_graph *graph
 void settle_tend_jobs(struct settle *s);
 /* Begin a proof when there is something to prove, send it when it is done. */
 void settle_prove(struct settle *s);
+
+/* ---- settle_provers.c */
+
+/* Updates s->proving.workers if that is due.  Needs s->jobs, and errors are its. */
+TD_MUST_CHECK enum td_error settle_count_workers(struct settle *s, struct store_error *error);
+/* How many of `set` have their turn at the proof that begins with `b` before this node. */
+uint32_t settle_prover_place(const struct settle *s, const struct bft_set *set,
+                             const struct node_archive_batch *b);
+/* Returns who has that place, which is below set->count. */
+struct td_addr settle_prover_at(const struct settle *s, const struct bft_set *set,
+                                const struct node_archive_batch *b, uint32_t place);
 
 /* ---- settle_mock.c */
 

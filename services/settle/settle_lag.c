@@ -63,8 +63,7 @@ static struct td_addr turn_of(struct settle *s, const struct node_archive_batch 
         set->count = 0;
     const uint64_t now_s = s->l1.head.time;
     const uint64_t place = now_s > since_s ? (now_s - since_s) * 1000u / each_ms : 0;
-    return place < set->count ? node_turn_member(set, settle_leader_of(b), (uint32_t)place)
-                              : ANYBODY;
+    return place < set->count ? settle_prover_at(s, set, b, (uint32_t)place) : ANYBODY;
 }
 
 void settle_lag_step(struct settle *s)

@@ -147,6 +147,7 @@ static void leave_store(struct settle *s, const char *why)
 {
     store_jobs_close(s->jobs);
     s->jobs = NULL;
+    s->proving.workers = s->proving.count_ms = 0;
     prover_outlook_free(&s->proving.outlook);
     pause_for(s, "job store", why);
 }
@@ -484,6 +485,8 @@ void settle_tend_jobs(struct settle *s)
     struct node_job claim;
     if (s->jobs == NULL && !pauses(s))
         (void)open_store(s);
+    if (s->jobs != NULL && settle_count_workers(s, &error) != TD_OK)
+        leave_store(s, error.text);
     if (s->jobs == NULL || p->current.job == 0)
         return;
     enum td_error err = find_last(s, &last, &p->current, &error);

@@ -230,6 +230,7 @@ void settle_write_status(struct settle *s)
     json_object_set_new(root, "lastBlock", blocks);
     json_object_set_new(root, "finalState", json_string(state));
     json_object_set_new(root, "proving", proving(&s->proving));
+    json_object_set_new(root, "workers", json_integer((json_int_t)s->proving.workers));
     json_object_set_new(root, "dayUnits", json_integer((json_int_t)settle_prover_day_units(s)));
     json_object_set_new(root, "transactions", transactions(s->txmgr.sender));
     json_object_set_new(root, "client", node_l1_page_encode(s->txmgr.sender, s->l1.rpc));

@@ -1,7 +1,10 @@
 /* Whose turn it is.  Anybody may send anything to L1 and prove any batch, but one is enough: the
  * leader of the batch's last block.  When nothing comes of that, the next in the set steps in, and
  * so on; nodes outside the set come last.  Each counts from when it saw that the work could be
- * done, so no clocks are compared.  Pure. */
+ * done, so no clocks are compared.  Pure.
+ *
+ * For a proof, the members in `first`, which have workers, go ahead of the others.  Each group
+ * keeps its order, so nobody in `first` waits longer than without it, whoever else is there. */
 #pragma once
 
 #include "consensus/validators.h"
@@ -21,11 +24,34 @@ static inline uint32_t node_turn_place(const struct bft_set *set, uint32_t leade
                                   : (index + set->count - leader % set->count) % set->count;
 }
 
+/* The same if the members in `first` go ahead. */
+static inline uint32_t node_turn_place_among(const struct bft_set *set, uint32_t leader,
+                                             const struct bft_bitmap *first,
+                                             const struct td_addr *self)
+{
+    const uint32_t plain = node_turn_place(set, leader, self);
+    if (plain == set->count)
+        return plain;
+    const bool is_first = bft_bitmap_has(first, (leader + plain) % set->count);
+    uint32_t place = 0;
+    for (uint32_t i = 0; i < set->count; i++) {
+        const bool other = bft_bitmap_has(first, (leader + i) % set->count);
+        place += other == is_first ? i < plain : other;
+    }
+    return place;
+}
+
 /* Returns who has that place, which is below set->count. */
 static inline struct td_addr node_turn_member(const struct bft_set *set, uint32_t leader,
-                                              uint32_t place)
+                                              const struct bft_bitmap *first, uint32_t place)
 {
-    return set->v[(leader + place) % set->count].addr;
+    /* Twice round: those in `first`, then the others. */
+    for (uint32_t i = 0; i < 2u * set->count; i++) {
+        const uint32_t member = (leader + i) % set->count;
+        if (bft_bitmap_has(first, member) == (i < set->count) && place-- == 0)
+            return set->v[member].addr;
+    }
+    return (struct td_addr){};
 }
 
 /* Work `number` is due: has everybody before `place` had `each_ms` for it? */

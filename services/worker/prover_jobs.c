@@ -90,13 +90,15 @@ int prover_store_open(struct node_worker *c, bool create, struct store_jobs **jo
 }
 
 enum td_error prover_store_check(const struct node_config *options, const char *home,
-                                 struct store_error *error)
+                                 uint64_t *workers, struct store_error *error)
 {
     char path[NODE_PATH_BYTES];
+    const struct td_clock clock = td_clock_system();
     const char *queue = node_config_text(options, NODE_OPT_PROVER_QUEUE);
     snprintf(path, sizeof path, "%s/%s", home, CURRENT.file);
-    return strcmp(queue, "sqlite") == 0 ? store_jobs_check_file(path, error)
-                                        : store_jobs_check_server(queue, CURRENT.schema, error);
+    return strcmp(queue, "sqlite") == 0
+               ? store_jobs_check_file(path, &clock, workers, error)
+               : store_jobs_check_server(queue, CURRENT.schema, &clock, workers, error);
 }
 
 /* ---- add, retry */

@@ -124,9 +124,10 @@ int prover_store_open(struct node_worker *c, bool create, struct store_jobs **jo
 /* Opens the store that has job `id`, or else today's; *old_job: it is release 0.1's.  An exit code.
  */
 int prover_open_job(struct node_worker *c, uint64_t id, struct store_jobs **jobs, bool *old_job);
-/* Whether it would open; changes nothing.  TD_E_NOTFOUND: it would be made. */
+/* Whether it would open; changes nothing.  TD_E_NOTFOUND: it would be made.  *workers gets the
+ * number that are alive, or 0. */
 TD_MUST_CHECK enum td_error prover_store_check(const struct node_config *options, const char *home,
-                                               struct store_error *error);
+                                               uint64_t *workers, struct store_error *error);
 int prover_store_failed(struct node_worker *c, enum td_error err, const struct store_error *error);
 /* Add a job that proves the configured image on the file at `path`. */
 int prover_add(struct node_worker *c, const char *path);

@@ -209,6 +209,14 @@ class Proving(OnL1):
                   "--prover.takeover_after=0s")
         self.sees("waiting for a worker", self.l1_status + " --home net/n1")
 
+    @follows("none is alive, so this node proves nothing")
+    def test_no_worker_is_alive(self):
+        self.begin("cpu")
+        work = self.quote(self.type("tandem doctor", None), "tandem prover work")
+        self.assertNotIn("none is alive", self.type("tandem doctor --prover.mode=off", None))
+        self.type(work)
+        self.sees("1 alive", "tandem doctor")
+
     @follows("(`tandem prover keys`)", remedy="L1 takes no proofs of this release's programs")
     def test_another_guest_image(self):
         self.begin("cpu")

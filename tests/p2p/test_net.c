@@ -35,6 +35,20 @@ Test(net, two_nodes_meet_and_know_each_other)
     cr_assert(!p2p_peer_info(nodes[0].net, P2P_NO_PEER, &info));
 }
 
+Test(net, a_peer_hears_of_services_and_of_their_end)
+{
+    struct p2p_peer_info info;
+    pair();
+    UNTIL(p2p_peer_info(nodes[1].net, nodes[1].last_up, &info) && info.knows_services);
+    cr_expect_eq(info.services, 0);
+    p2p_net_set_services(nodes[0].net, P2P_SERVICE_PROVER);
+    UNTIL(p2p_peer_info(nodes[1].net, nodes[1].last_up, &info) &&
+          info.services == P2P_SERVICE_PROVER);
+    p2p_net_set_services(nodes[0].net, 0);
+    UNTIL(p2p_peer_info(nodes[1].net, nodes[1].last_up, &info) && info.services == 0);
+    cr_expect_eq(nodes[1].downs + nodes[1].seen_count, 0);
+}
+
 Test(net, a_follower_is_a_peer_without_a_validator)
 {
     struct p2p_record *self = &nodes[1].options.self;

@@ -310,7 +310,7 @@ Test(rogue, a_frame_may_be_as_long_as_its_kind)
 
 Test(rogue, kinds_that_are_none_end_the_connection)
 {
-    static const uint8_t KINDS[] = {0, P2P_HELLO_KIND, 99, 0xef, 0xf3, 0xff};
+    static const uint8_t KINDS[] = {0, P2P_HELLO_KIND, 99, 0xef, 0xf4, 0xff};
     for (size_t i = 0; i < sizeof KINDS; i++) {
         struct rogue r;
         uint8_t body[20] = {KINDS[i]};
@@ -532,6 +532,47 @@ Test(rogue, pings_are_answered_and_other_pongs_ignored)
     cr_assert(p2p_peer_info(nodes[0].net, nodes[0].last_up, &info));
     cr_assert_eq(info.rtt_ns, 0);
     rogue_end(&r);
+}
+
+/* Pings with this nonce twice, and returns how many frames of services came before the last pong.
+ */
+static uint32_t services_after_pings(uint64_t nonce)
+{
+    struct rogue r;
+    struct p2p_frame_in in;
+    uint8_t ping[9] = {P2P_PING}, wire[2048], body[2048];
+    uint32_t told = 0;
+    for (uint32_t i = 0; i < 8; i++)
+        ping[1 + i] = (uint8_t)(nonce >> (56 - 8 * i));
+    rogue_up(&r, 0, 5);
+    p2p_frame_in_init(&in, &r.receive, sizeof wire);
+    for (uint32_t pongs = 0; pongs < 2; pongs++) {
+        p2p_control_tick(nodes[0].net->peers[nodes[0].last_up], p2p_now(nodes[0].net));
+        rogue_frame(&r, ping, sizeof ping);
+        do {
+            bool complete;
+            cr_assert(rogue_read(&r, wire, P2P_FRAME_HEAD_BYTES));
+            cr_assert_eq(p2p_frame_head(&in, wire), TD_OK);
+            cr_assert(rogue_read(&r, wire, p2p_frame_want(&in)));
+            cr_assert_eq(p2p_frame_piece(&in, body, wire, &complete), TD_OK);
+            told += body[0] == P2P_SERVICES;
+        } while (body[0] != P2P_PONG);
+    }
+    rogue_end(&r);
+    return told;
+}
+
+/* Release 0.5's nonces are random, and it would drop this node for the frame. */
+Test(rogue, services_are_not_told_to_a_peer_whose_pings_lack_the_mark)
+{
+    p2p_net_set_services(nodes[0].net, P2P_SERVICE_PROVER);
+    cr_expect_eq(services_after_pings(P2P_PING_MARK ^ (P2P_PING_RANDOM + 1u)), 0);
+}
+
+Test(rogue, services_are_told_once_to_a_peer_whose_pings_have_the_mark)
+{
+    p2p_net_set_services(nodes[0].net, P2P_SERVICE_PROVER);
+    cr_expect_eq(services_after_pings(P2P_PING_MARK | 77u), 1);
 }
 
 static size_t peers_frame(uint8_t *out, uint8_t count, const struct p2p_record *records)

@@ -425,6 +425,9 @@ Test(storage_jobs, the_fleet_and_its_last_hour)
     cr_assert(strcmp(w[0].name, "slow") == 0 && w[0].job == held);
     cr_assert(w[1].state == STORE_WORKER_IDLE && w[1].proofs == 1 && w[1].job == 0);
     cr_assert(strcmp(w[3].name, "liar") == 0 && w[3].proofs == 0 && w[3].failures == 1);
+    uint64_t alive;
+    cr_assert_eq(store_fleet_count(jobs, 500, &alive, &e), TD_OK, "%s", e.text);
+    cr_assert_eq(alive, 2);
 
     cr_assert_eq(fleet_at(jobs, STORE_FLEET_WINDOW_MS + 41)->proofs, 0);
     lease(jobs, "next", 2 * STORE_FLEET_WINDOW_MS);
