@@ -47,12 +47,18 @@ static bool proving(struct node_settling *out, const json_t *from)
 static struct node_proof_lag lag_of(const json_t *from)
 {
     const char *turn = json_string_value(json_object_get(from, "turn"));
+    const char *reason = json_string_value(json_object_get(from, "reason"));
     struct node_proof_lag lag = {.is_committed = json_is_true(json_object_get(from, "committed"))};
     (void)number(&lag.l1_time_s, from, "l1Time");
     (void)number(&lag.proven_s, from, "provenAt");
     (void)number(&lag.batch, from, "batch");
     (void)number(&lag.ended_s, from, "endedAt");
     (void)number(&lag.late_after_s, from, "lateAfter");
+    if (!number(&lag.due_s, from, "dueAt")) /* release 0.5 proves each batch at once */
+        lag.due_s = lag.ended_s;
+    lag.has_budget = json_is_true(json_object_get(from, "budget"));
+    for (enum node_due_reason i = 0; reason != NULL && i < NODE_DUE_REASONS; i++)
+        lag.reason = strcmp(reason, node_due_name(i)) == 0 ? i : lag.reason;
     if (turn == NULL || td_addr_parse(&lag.turn, turn, strlen(turn)) != TD_OK)
         lag.turn = (struct td_addr){{0}};
     return lag;
@@ -91,6 +97,9 @@ enum td_error node_settling_decode(struct node_settling *out, const json_t *root
     (void)number(&out->sure_block, blocks, "sure");
     (void)number(&out->time_ms, root, "timeMs");
     (void)number(&out->day_units, root, "dayUnits");
+    const json_t *urgent = json_object_get(root, "urgentProofs");
+    out->urgent_proofs.day = (uint64_t)json_integer_value(json_array_get(urgent, 0));
+    out->urgent_proofs.used = (uint64_t)json_integer_value(json_array_get(urgent, 1));
     const json_t *spent = json_object_get(root, "spent"), *pair;
     for (size_t i = 0; (pair = json_array_get(spent, i)) != NULL; i++)
         node_settling_spend(out, (uint64_t)json_integer_value(json_array_get(pair, 0)),

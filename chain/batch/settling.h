@@ -15,7 +15,8 @@
  *      "faultSince":0,"unprovable":"why the guest cannot prove a batch, or empty",
  *      "mockProofs":false,"spent":[[20822,1500000],…],          gwei for gas, by day since 1970
  *      "lag":{"l1Time":…,"provenAt":…,"batch":1,"endedAt":…,"lateAfter":…,"committed":true,
- *             "turn":"0x…"},                                                chain/batch/lag.h
+ *             "dueAt":…,"reason":"message","budget":false,"turn":"0x…"},    chain/batch/lag.h
+ *      "urgentProofs":[20822,3],                                  a day, and how many it has had
  *      "waits":"text for people, or empty"}                                                    */
 #pragma once
 
@@ -68,6 +69,7 @@ struct node_settling {
     char unprovable[240];
     bool mock_proofs; /* L1's verifier is that of l1/calls/mock.h */
     struct node_proof_lag lag;
+    struct node_quota urgent_proofs;
     uint32_t spent_count;
     struct {
         uint64_t day, gwei;

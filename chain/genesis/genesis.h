@@ -78,6 +78,7 @@ struct node_genesis {
     enum node_profile profile;   /* a hint */
     enum node_ordering ordering; /* a hint */
     uint64_t proving_capacity;   /* a hint (capacity.h); 0: not named */
+    uint64_t proven_within_ms;   /* a hint (profile.h); 0: not named */
     uint64_t l1_chain_id, chain_id;
     struct td_addr contract;
     struct td_addr deployer; /* the account on L1 that creates `contract`; zero: not told */

@@ -233,6 +233,8 @@ void node_genesis_emit(const struct node_genesis *g, bool canonical,
     }
     if (!canonical && g->proving_capacity > 0)
         top_number(&e, "provingCapacity", g->proving_capacity);
+    if (!canonical && g->proven_within_ms > 0)
+        top_number(&e, "provenWithinMs", g->proven_within_ms);
     top(&e, "l1");
     open(&e, "{");
     number(&e, "chainId", g->l1_chain_id);

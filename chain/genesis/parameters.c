@@ -76,6 +76,8 @@ static const struct parameter PARAMETERS[] = {
     ONLY(2, "nativeTarget", native_target, EXEC_NATIVE_TARGET_MIN, EXEC_TARGET_MAX),
     ONLY(2, "dataTarget", data_target, EXEC_DATA_TARGET_MIN, EXEC_TARGET_MAX),
     ONLY(2, "provingCapacity", proving_capacity, 1, NODE_CAPACITY_MAX),
+    /* Even empty batches are proven within eleven hours. */
+    BOTH("provenWithinMs", proven_within_ms, 1000, 39600000),
     {"nativePerGas",
      NUMBER,
      0,
@@ -247,7 +249,7 @@ static void check_together(struct node_reader *r)
 static bool is_optional(const struct parameter *p)
 {
     return strcmp(p->key, "l1.deployer") == 0 || strcmp(p->key, "l1.factory") == 0 ||
-           strcmp(p->key, "provingCapacity") == 0;
+           strcmp(p->key, "provingCapacity") == 0 || strcmp(p->key, "provenWithinMs") == 0;
 }
 
 void node_read_parameters_end(struct node_reader *r)

@@ -145,6 +145,11 @@ void node_profile_configure(struct node_config *c, const struct node_genesis *g)
     node_config_reset(&general);
 }
 
+uint64_t node_profile_proven_within_s(const struct node_genesis *g)
+{
+    return g->proven_within_ms != 0 ? g->proven_within_ms / 1000u : g->development ? 0 : 3600u;
+}
+
 uint64_t node_profile_busy_gap_ms(const struct node_genesis *g)
 {
     return g->block_interval_ms > 0 ? g->block_interval_ms : 1000 / SINGLE_BLOCKS_PER_SECOND;

@@ -38,5 +38,9 @@ void node_profile_configure(struct node_config *c, const struct node_genesis *g)
 uint64_t node_profile_busy_gap_ms(const struct node_genesis *g);
 uint64_t node_profile_idle_gap_ms(const struct node_genesis *g);
 
+/* Returns the seconds within which a transaction is to be proven (chain/batch/due.h).  Unless the
+ * file names them, that is an hour, and on a development chain 0: each batch is proven at once. */
+uint64_t node_profile_proven_within_s(const struct node_genesis *g);
+
 /* Returns by how much the profile multiplies a number of blocks that is meant for one a second. */
 uint32_t node_profile_scale(const struct node_genesis *g);

@@ -300,7 +300,8 @@ void node_read_genesis(struct node_reader *r, bool draft)
         "maxBlockTxs",       "maxBlockBytes", "gasLimit",    "nativeLimit",
         "txNativeMax",       "nativeTarget",  "dataTarget",  "nativePerGas",
         "gasPerPubdataByte", "baseFeeMin",    "baseFee",     "feeVault",
-        "development",       "profile",       "ordering",    "provingCapacity"};
+        "development",       "profile",       "ordering",    "provingCapacity",
+        "provenWithinMs"};
     static const char *const L1_KEYS[] = {"chainId", "contract", "deployer", "factory"};
     static const char *const BATCH_KEYS[] = {"blocksMin", "blocksMax", "msMax", "nativeMax",
                                              "bytesMax"};

@@ -27,6 +27,7 @@ struct status {
     bool mock;                          /* that entry's verifier accepts everything */
     struct td_hash state;
     uint64_t set;
+    uint64_t settles_at_s; /* of the oldest batch that is proven and not settled; 0: not known */
     bool has_account;
     struct td_addr account;
     struct td_wei balance;
@@ -62,6 +63,11 @@ static enum td_error read_chain(struct l1_command *c, struct status *s)
         err = node_l1_view(&s->at, chain, abi_chain_final_state(&s->state));
     if (err == TD_OK && s->chain.epochs > 0)
         err = node_l1_view(&s->at, chain, abi_chain_set_of_u64(epoch, &s->set));
+    /* Release 0.1's contracts lack this view. */
+    if (err == TD_OK && s->chain.finalized < s->chain.proven && !s->chain.frozen &&
+        node_l1_view(&s->at, chain, abi_chain_final_at(s->chain.finalized, &s->settles_at_s)) !=
+            TD_OK)
+        s->settles_at_s = 0;
     return err;
 }
 
@@ -90,11 +96,24 @@ static void row(FILE *out, const char *name, uint64_t batches, uint64_t block)
     fputc('\n', out);
 }
 
+static void print_next(FILE *out, const struct status *s)
+{
+    const struct node_proof_lag *lag = &s->here.lag;
+    char next[NODE_LAG_TEXT_BYTES], turn[TD_ADDR_TEXT_BYTES];
+    if (lag->batch != s->chain.proven || !node_proof_lag_next(next, lag, s->at.head.time))
+        return;
+    fprintf(out, "next        %s\n", next);
+    td_addr_print(turn, &lag->turn);
+    if (lag->is_committed && lag->due_s <= s->at.head.time && !s->here.proves)
+        fprintf(out, "turn        %s\n", td_addr_is_zero(&lag->turn) ? "any prover's" : turn);
+}
+
 static void print(const struct l1_command *c, const struct status *s)
 {
     FILE *out = c->prover.out;
     const struct node_settled *blocks = &s->here.last_block;
     char text[TD_ADDR_TEXT_BYTES], money[NODE_AMOUNT_TEXT_BYTES], state[TD_HASH_TEXT_BYTES];
+    char when[NODE_ERA_WHEN_BYTES];
     td_addr_print(text, &c->genesis.contract);
     fprintf(out, "L1          chain id %" PRIu64 ", block %" PRIu64 "\ncontract    %s%s\n",
             c->genesis.l1_chain_id, s->at.head.number, text,
@@ -108,6 +127,9 @@ static void print(const struct l1_command *c, const struct status *s)
         s->here.batches.proven == s->chain.proven ? blocks->proven : 0);
     row(out, "settled", s->chain.finalized,
         s->here.batches.finalized == s->chain.finalized ? blocks->finalized : 0);
+    if (s->settles_at_s != 0)
+        fprintf(out, "settles     batch %" PRIu64 " from %s\n", s->chain.finalized,
+                node_era_when(when, s->settles_at_s, s->at.head.time));
     td_hash_print(state, &s->state);
     fprintf(out, "state       %s\n", state);
     if (s->chain.epochs > 0)
@@ -136,7 +158,7 @@ static void print(const struct l1_command *c, const struct status *s)
         node_settling_print(&s->here, out);
         fputc('\n', out);
     }
-    char when[NODE_ERA_WHEN_BYTES];
+    print_next(out, s);
     if (s->here.budget_until_s > s->here.time_ms / 1000)
         fprintf(out, "budget      spent until %s\n",
                 node_era_when(when, s->here.budget_until_s, s->here.time_ms / 1000));
@@ -169,6 +191,9 @@ static int print_json(const struct l1_command *c, const struct status *s, const 
         here == NULL ? json_null() : here, "versions", versions);
     if (root == NULL)
         return NODE_EXIT_INTERNAL;
+    json_object_set_new(root, "settlesAt",
+                        s->settles_at_s != 0 ? json_integer((json_int_t)s->settles_at_s)
+                                             : json_null());
     json_object_set_new(root, "mockProofs", json_boolean(s->mock));
     if (l1_rpc_behind(c->rpc) != NULL)
         json_object_set_new(root, "behind", json_string(l1_rpc_behind(c->rpc)));

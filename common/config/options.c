@@ -194,7 +194,7 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "threads that cut runs into segments; 0: one for each core, but at most one for each "
             "GiB of memory"),
     INTEGER(PROVER_BATCH_BLOCKS, "prover", "batch_blocks", "300", 1, 100000,
-            "most blocks in one proof of several batches"),
+            "most blocks in one proof of several batches, on a chain that proves each at once"),
     TEXT(PROVER_QUEUE, "prover", "queue", "sqlite",
          "the job queue: \"sqlite\" or a postgresql:// address"),
     BOOLEAN(PROVER_SELF_VERIFY, "prover", "self_verify", "true",
@@ -203,6 +203,9 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     DURATION(PROVER_TAKEOVER_AFTER, "prover", "takeover_after", "10m", 0, 24 * HOUR,
              "time that each validator has to prove a batch before the next one does; those with "
              "workers go first"),
+    INTEGER(PROVER_URGENT_PER_DAY, "prover", "urgent_per_day", "24", 0, 86400,
+            "batches that end early, and proofs that begin at once, in a day of UTC: for "
+            "withdrawals, forced transactions, or fees that pay for a proof"),
     INTEGER(PROVER_MAX_LAG_BLOCKS, "prover", "max_lag_blocks", "86400", 0, 100000000,
             "unproven blocks at which no transactions are taken; 0: no limit"),
     /* A day of five million units a second. */

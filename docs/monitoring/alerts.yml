@@ -315,7 +315,8 @@ groups:
           description: Nothing is lost; what waits is sent when L1 answers. `tandem doctor` names the endpoints.
           runbook: docs/operate/l1-endpoints.md#when-reading-fails
       - alert: TandemBatchesWait
-        expr: tandem_l1_batch_lag > 2
+        # Commits go at once, and an idle chain ends only one batch in an hour.
+        expr: tandem_l1_batch_lag > 0 unless tandem_l1_budget_until_seconds > time()
         for: 30m
         labels: {severity: warning}
         annotations:
@@ -323,13 +324,21 @@ groups:
           description: Run `tandem l1 status`; it says what they wait for.
           runbook: docs/operate/troubleshooting.md#nothing-reaches-l1
       - alert: TandemProofsLag
-        # A fast chain makes so many blocks in minutes.
-        expr: tandem_proof_lag_blocks > 7200 and tandem_safe_height < tandem_head_height offset 1h
+        expr: tandem_proof_delay_seconds > 3600
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} blocks have no proof on L1"
-          description: Look at `tandem prover list`, and add workers.
+          summary: "{{ $labels.instance }}: a proof has been due for {{ $value | humanizeDuration }}"
+          description: Run `tandem l1 status`, look at `tandem prover list`, and add workers.
+          runbook: docs/operate/troubleshooting.md#nothing-reaches-l1
+      - alert: TandemProofsStopped
+        # Also without `tandem settle`. Even empty blocks are proven within eleven hours.
+        expr: tandem_safe_height < tandem_head_height offset 14h
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: blocks from 14 hours ago have no proof on L1"
+          description: After a day, mempools close. Run `tandem l1 status` beside a validator that proves.
           runbook: docs/operate/troubleshooting.md#nothing-reaches-l1
       - alert: TandemBacklogHigh
         expr: >-

@@ -11,7 +11,7 @@ dashboard_page = custom_target('dashboard-page', input: 'dashboard/index.html', 
   command: [find_program('python3'), files('dashboard/bundle.py'), '@INPUT@', '@OUTPUT@'])
 dashboard_c = custom_target('dashboard', input: dashboard_page, output: 'dashboard.c', depend_files: 'embed.py',
   command: [find_program('python3'), files('embed.py'), '@INPUT@', 'node_ops_dashboard', '@OUTPUT@'])
-node_ops_deps = [base_host, consensus, executor]
+node_ops_deps = [base_host, chain_batch, consensus, executor]
 node_ops_lib = static_library('node_ops',
   'duty.c', 'fleet.c', 'health.c', 'histogram.c', 'lag.c', 'metrics.c', 'page.c', 'standing.c', 'status.c', 'text.c',
   dashboard_c,

@@ -121,6 +121,7 @@
     X(wrap_fallbacks_total, counter)                                                               \
     X(l1_budget_overruns_total, counter)                                                           \
     X(l1_budget_until_seconds, gauge)                                                              \
+    X(proof_delay_seconds, gauge)                                                                  \
     X(prover_queue_blocks, gauge)                                                                  \
     X(l1_batch_lag, gauge)                                                                         \
     X(payer_held_txs, gauge)                                                                       \

@@ -369,6 +369,8 @@ static void settlement(struct node_ops_text *t, const struct node_ops_view *v)
         s->budget_until_s);
     one(t, "prover_queue_blocks", "gauge", "Committed blocks that have no proof yet.",
         s->committed > s->proven ? s->committed - s->proven : 0);
+    one(t, "proof_delay_seconds", "gauge", "How long the next proof has been due; 0: it is not.",
+        node_ops_proof_delay_s(s));
     one(t, "l1_batch_lag", "gauge", "Batches that have ended and are not committed.", s->batch_lag);
 }
 

@@ -28,7 +28,11 @@ uint64_t node_ops_stopped_after(const struct node_ops_view *v);
 const char *node_ops_what_stopped(const struct node_ops_view *v);
 /* Whether the oldest unproven batch is late; then `out` says so. */
 bool node_ops_proofs_late(const struct node_ops_settling *s, char out[NODE_REASON_BYTES]);
-/* Appends the members "last_proof_age_ms" and "unproven", with a comma before them. */
+/* Returns how long its commit or proof has been due. */
+uint64_t node_ops_proof_delay_s(const struct node_ops_settling *s);
+/* Appends the member "next", with a comma before it. */
+void node_ops_next_step(struct node_ops_text *t, const struct node_ops_settling *s);
+/* Appends that, "last_proof_age_ms" and "unproven", with a comma before them. */
 void node_ops_lag_status(struct node_ops_text *t, const struct node_ops_settling *s);
 /* Begins a family of metrics; `name` is without the prefix. */
 void node_ops_family(struct node_ops_text *t, const char *name, const char *type, const char *help);

@@ -41,6 +41,8 @@ static int healthz(struct node_ops_text *t, const struct node_ops_view *v)
         node_ops_print(t, "%s\"%s\":{\"health\":\"%s\",\"reason\":", i > 0 ? "," : "",
                        node_component_text((enum node_component)i), node_health_text(c[i].health));
         node_ops_json_string(t, c[i].health == NODE_READY ? NULL : c[i].reason);
+        if (i == NODE_COMPONENT_SETTLEMENT && v->settling != NULL)
+            node_ops_next_step(t, v->settling);
         node_ops_append(t, "}", 1);
     }
     node_ops_append(t, "}", 1);

@@ -98,6 +98,7 @@ static int start_shell(struct run *r, FILE *err)
         .max_lag_units = node_capacity_limit(c),
         .max_uncommitted_blocks = (uint64_t)node_config_number(c, NODE_OPT_L1_MAX_LAG_BLOCKS),
         .max_unproven_blocks = (uint64_t)node_config_number(c, NODE_OPT_PROVER_MAX_LAG_BLOCKS),
+        .urgent_per_day = (uint64_t)node_config_number(c, NODE_OPT_PROVER_URGENT_PER_DAY),
         .archive = r->o.archive,
         .archive_runs = r->o.archive_runs,
         .guest = r->o.guest,

@@ -7,6 +7,7 @@
 #include "executor/block/costs.h"
 #include "executor/inbox.h"
 #include "node/shell/backlog.h"
+#include "node/shell/batch_end.h"
 #include "node/shell/clock.h"
 #include "node/shell/control.h"
 #include "node/shell/gossip.h"
@@ -21,7 +22,6 @@
 #define ENTRY_GAS_MIN 21000u
 /* Between offers of the whole set, on average: one that no quorum can vote for costs a round. */
 #define OFFER_INTERVAL_NS INT64_C(120000000000)
-#define AWAITED_UNPROVEN_MAX 2u /* batches before the one that ends early */
 
 /* Parents of a proposal that are not executed yet, newest first: the core allows 3 heights. */
 struct ancestry {
@@ -460,43 +460,6 @@ static void take(struct node_shell *s, const struct ancestry *a, const struct bf
     keep(s, &f, fx->u.make.version, built);
 }
 
-/* On a development chain whose batches may have one block, somebody waits for each transaction to
- * settle.  The bound keeps batches from queueing up where L1 or the prover is slow. */
-static bool is_awaited(const struct node_shell *s, const struct exec_batch *batch)
-{
-    const struct node_shell_l1 *l1 = s->o.l1;
-    struct node_l1_proofs proofs;
-    return s->o.genesis->development && s->o.genesis->batch_blocks_min == 1 && batch->open &&
-           (batch->l2_tx_count > 0 || batch->inbox_to > batch->inbox_from) && l1 != NULL &&
-           l1->proofs != NULL && l1->proofs(l1->ctx, UINT64_MAX, &proofs) &&
-           batch->number <= proofs.proven + AWAITED_UNPROVEN_MAX;
-}
-
-/* Whether the batch that execution has open ends with `prev` or one of its parents. */
-static bool ends_ahead(struct node_shell *s, const struct td_hash *prev)
-{
-    const struct shell_block *b = node_table_find(&s->blocks, prev);
-    for (; b != NULL && b->header.height > s->executed;
-         b = node_table_find(&s->blocks, &b->header.prev_hash))
-        if (b->header.end_batch)
-            return true;
-    return false;
-}
-
-/* A chain's first batch ends as soon as it may, so that L1 hears of it soon; others when they must:
- * a proof costs less the more blocks share it.  But a message tree that is half full would soon
- * hold transactions back.  [P-9.5, P-17.3] */
-static bool wants_batch_end(struct node_shell *s, const struct td_hash *prev)
-{
-    struct node_chain_point at;
-    node_chain_lock(s->chain);
-    const bool known = node_chain_point_at(s->chain, node_chain_executed(s->chain), &at) == TD_OK;
-    node_chain_unlock(s->chain);
-    return known &&
-           (at.batch.number == 0 || exec_batch_half_full(&at.batch) || is_awaited(s, &at.batch)) &&
-           !ends_ahead(s, prev);
-}
-
 /* False: it would be empty, and `wait` says to put it off. */
 static bool make(struct node_shell *s, const struct bft_effect *fx, bool wait)
 {
@@ -507,7 +470,7 @@ static bool make(struct node_shell *s, const struct bft_effect *fx, bool wait)
     l->u.built.epoch = fx->u.make.epoch;
     l->u.built.round = fx->u.make.round;
     shell_l1_origin(s, fx, &l->u.built.origin);
-    l->u.built.end_batch = wants_batch_end(s, &fx->u.make.prev_hash);
+    l->u.built.end_batch = shell_batch_end_wanted(s, &fx->u.make.prev_hash);
     struct ancestry a;
     ancestors(s, &fx->u.make.prev_hash, &a);
     settle_holds(s, &a);

@@ -7,6 +7,7 @@
 #include "node/mempool/arrival.h"
 #include "node/shell/absence.h"
 #include "node/shell/backlog.h"
+#include "node/shell/batch_end.h"
 #include "node/shell/early.h"
 #include "node/shell/opening.h"
 #include "node/shell/pacing.h"
@@ -110,6 +111,7 @@ static void executed(struct node_shell *s, const struct exec_job *e)
     if (b != NULL)
         b->held = false; /* settled */
     shell_opening_executed(s, &e->header, &e->hash, node_blob_view(e->payload));
+    shell_batch_end_executed(s, &e->header, node_blob_view(e->payload));
     shell_backlog_executed(s, &e->header, x->native_used);
     struct bft_event ev = {.kind = BFT_EV_EXECUTED, .peer = BFT_NO_PEER, .u.executed = &x->core};
     shell_write_changes(s, x); /* owns x; freed by the writer, later than this event */

@@ -106,6 +106,7 @@ struct node_shell_options {
     const struct node_shell_l1 *l1; /* NULL: no chain on L1, or nobody here reads it */
     uint64_t max_lag_units;         /* as node_capacity_bound takes it */
     uint64_t max_uncommitted_blocks, max_unproven_blocks; /* 0: no limit  [P-17.4] */
+    uint64_t urgent_per_day;                              /* early batch ends  [P-17.3] */
     struct bft_readiness upgrade; /* as configured; zero: never ready  [P-16.3] */
     const char *archive;          /* folder for L1 and provers (chain/batch/archive.h), or NULL */
     bool archive_runs;            /* provers, too */

@@ -3,6 +3,7 @@
 
 #include <stdatomic.h>
 
+#include "chain/batch/due.h"
 #include "chain/blocks/encode.h"
 #include "common/codes.h"
 #include "common/exit_codes.h"
@@ -312,6 +313,14 @@ struct shell_turns {
     bool is_counting; /* a block that was made since the start has become final */
 };
 
+/* batch_end.h */
+struct shell_batch_end {
+    struct node_open_batch open;
+    struct node_quota ends; /* early ones, since this node's start */
+    bool has_looked;        /* at a block, after which the next request was: */
+    uint64_t inbox_index;
+};
+
 struct node_shell {
     struct node_shell_options o;
     struct td_addr self;
@@ -422,7 +431,8 @@ struct node_shell {
     struct bft_readiness ready;     /* as told to the core */
     uint32_t final_version;         /* protocol version of the newest final block */
     enum node_l1_verifier verifier; /* L1's entry for version 2, as last looked at */
-    struct shell_backlog *backlog;  /* backlog.h; NULL: the chain has no L1 */
+    struct shell_batch_end batch_end;
+    struct shell_backlog *backlog; /* backlog.h; NULL: the chain has no L1 */
 
     struct shell_opening *opening;  /* opening.h */
     struct envelope_list *key_list; /* key_list.h; valid as stats.envelopes.offer says */

@@ -134,13 +134,3 @@ const char *settle_commit_deadline(struct settle *s)
         deadline_of(s, s->now.committed, late_s(s) * 5u / 6u, NODE_OPT_L1_MAX_LAG_BLOCKS);
     return why != NULL ? why : budget_urgency_of(s);
 }
-
-const char *settle_proof_deadline(struct settle *s)
-{
-    if (s->round.due > 0 || s->era.closed != 0)
-        return "an escape round is open, or the era is closed";
-    const char *why =
-        deadline_of(s, s->now.proven, node_l1_proof_pause(s->config.genesis->development),
-                    NODE_OPT_PROVER_MAX_LAG_BLOCKS);
-    return why != NULL ? why : budget_urgency_of(s);
-}

@@ -5,6 +5,7 @@
  *     settle_trial.c   what a call would do there
  *     settle_calls.c   what is said to the chain's contracts
  *     settle_deadlines.c  by whom first, and when nobody waits for a turn
+ *     settle_due.c     when a proof is due
  *     settle_commit.c  commits, with their data
  *     settle_chunks.c  chunks as blobs or calldata, and ahead of their commit
  *     settle_committee.c  a validium's commits, and falling back to L1
@@ -251,6 +252,21 @@ struct settle_deadlines {
     uint64_t read_block, proven;
 };
 
+struct settle_unproven {
+    struct node_unproven sum;
+    bool is_begun, defers;    /* the latter: what its batches hold was looked at */
+    struct td_hash last_hash; /* of the last one in `sum` */
+    uint32_t tries;           /* to read the next one's requests */
+};
+
+struct settle_due {
+    struct node_due_policy policy;
+    struct node_due_l1 l1;
+    uint64_t capacity, read_committed, read_proven; /* it was read at these counts of batches */
+    struct settle_unproven unproven, following;     /* by L1; by the current proof */
+    struct node_due proof, deadline;                /* of `unproven` */
+};
+
 #define DAY_S 86400u
 
 struct settle_budget {
@@ -286,6 +302,7 @@ struct settle {
     struct node_turn turns[NODE_L1_CALLS];
     struct settle_view view;
     struct settle_deadlines deadlines;
+    struct settle_due due;
     struct settle_budget budget;
     uint64_t spent_gwei; /* of the sender's fees, those that `told` has */
     struct node_l1_keeper *keeper;
@@ -371,9 +388,23 @@ bool settle_is_my_proof(struct settle *s, struct node_turn *turn,
 /* Whether the batch ended a quarter of the halt delay ago: six hours in production. */
 bool settle_is_late(const struct settle *s, const struct node_archive_batch *b);
 
-/* Why the oldest batch that lacks a commit, or a proof, can wait no longer; NULL: it can. */
+/* Why the oldest batch that lacks a commit can wait no longer; NULL: it can. */
 const char *settle_commit_deadline(struct settle *s);
-const char *settle_proof_deadline(struct settle *s);
+
+/* ---- settle_due.c */
+
+/* Updates s->due, once in a round. */
+void settle_due_step(struct settle *s);
+/* Whether proofs wait until they are due; else each batch is proven at once. */
+static inline bool settle_defers(const struct settle *s)
+{
+    return s->due.policy.within_s != 0;
+}
+/* Whether a proof from where L1 stands to batch `last` is due; and one of the batches after it. */
+bool settle_is_due(const struct settle *s, uint64_t last);
+bool settle_is_due_after(struct settle *s, uint64_t last, bool *skips_turn);
+/* Why the oldest batch that lacks a proof can wait no longer; NULL: it can. */
+const char *settle_proof_deadline(const struct settle *s);
 
 /* ---- settle_budget.c */
 

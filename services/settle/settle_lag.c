@@ -38,13 +38,13 @@ static void date_proof(struct settle *s)
     own->proven = s->now.proven;
 }
 
-/* A local network's prover may be one CPU, and a budget makes proofs wait on purpose. */
+/* A local network's prover may be one CPU, and under a budget the time counts from a deadline. */
 static uint64_t late_after_s(const struct settle *s)
 {
     struct node_l1_delays delays;
     node_l1_delays(&delays, s->config.genesis->development);
     return s->config.genesis->development ? delays.halt
-           : s->budget.daily_gwei != 0    ? delays.halt / 2u
+           : s->budget.daily_gwei != 0    ? delays.halt / 24u
                                           : delays.halt / 4u;
 }
 
@@ -66,6 +66,19 @@ static struct td_addr turn_of(struct settle *s, const struct node_archive_batch 
     return place < set->count ? settle_prover_at(s, set, b, (uint32_t)place) : ANYBODY;
 }
 
+/* Returns the time by which the open batch ends, or 0 if this node lacks the one before. */
+static uint64_t end_of_open_batch(const struct settle *s)
+{
+    const struct node_genesis *g = s->config.genesis;
+    const uint64_t blocks_ms = g->batch_blocks_max * node_profile_idle_gap_ms(g);
+    struct node_archive_batch before = {.closed.last_time = g->timestamp_ms / 1000u};
+    if (s->now.proven > 0 &&
+        node_archive_batch(s->config.archive, s->now.proven - 1u, &before) != TD_OK)
+        return 0;
+    return before.closed.last_time + 1u +
+           (blocks_ms < g->batch_ms_max ? blocks_ms : g->batch_ms_max) / 1000u;
+}
+
 void settle_lag_step(struct settle *s)
 {
     struct node_proof_lag *lag = &s->told.lag;
@@ -78,9 +91,17 @@ void settle_lag_step(struct settle *s)
                                    .late_after_s = late_after_s(s),
                                    .batch = s->now.proven,
                                    .is_committed = s->now.committed > s->now.proven};
-    if (node_archive_batch(s->config.archive, s->now.proven, &b) != TD_OK)
+    if (node_archive_batch(s->config.archive, s->now.proven, &b) != TD_OK) {
+        lag->due_s = lag->is_committed ? 0 : end_of_open_batch(s);
         return;
+    }
+    lag->has_budget = s->budget.daily_gwei != 0;
+    const struct node_due *due = lag->has_budget ? &s->due.deadline : &s->due.proof;
+    const bool waits = due->at_s != NODE_DUE_NEVER && (lag->is_committed || lag->has_budget);
     lag->ended_s = b.closed.last_time;
+    lag->due_s = waits ? due->at_s : lag->ended_s;
+    lag->reason = due->reason;
+    const uint64_t since_s = lag->has_budget ? lag->ended_s : lag->due_s;
     if (lag->is_committed)
-        lag->turn = turn_of(s, &b, lag->ended_s > lag->proven_s ? lag->ended_s : lag->proven_s);
+        lag->turn = turn_of(s, &b, since_s > lag->proven_s ? since_s : lag->proven_s);
 }

@@ -26,6 +26,7 @@ void settle_mock_prove(struct settle *s)
     struct settle_offer o;
     TD_ASSERT(s->config.genesis->development);
     if (s->now.frozen != 0 || s->now.proven == s->now.committed ||
+        !settle_is_due(s, s->now.committed - 1u) ||
         node_archive_batch(s->config.archive, s->now.proven, &first) != TD_OK ||
         !settle_is_my_turn(s, &s->turns[NODE_L1_PROVE], &first))
         return;

@@ -27,11 +27,16 @@ bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from)
     /* Under a budget, proofs are as few as L1's delays allow: six hours of work in production.  So
      * they are in a freeze, after which L1 must take them all before a request is overdue. */
     const bool saves = s->budget.daily_gwei != 0 || settle_holds_proofs(s);
-    const uint64_t units_max =
-        s->proving.range_units * (saves && !s->config.genesis->development ? 18 : 1);
+    /* One that has waited until it was due takes an hour of work, which is all that gathers in that
+     * time unless the provers are behind. */
+    const uint64_t ranges = saves && !s->config.genesis->development ? 18
+                            : settle_defers(s)                       ? 3
+                                                                     : 1;
+    const uint64_t units_max = s->proving.range_units * ranges;
     const uint64_t blocks_max =
-        saves ? UINT64_MAX
-              : (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_BATCH_BLOCKS);
+        saves || settle_defers(s)
+            ? UINT64_MAX
+            : (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_BATCH_BLOCKS);
     struct node_archive_batch last = *from, next;
     uint64_t units = from->native_used;
     const uint32_t newest = s->programs->version;

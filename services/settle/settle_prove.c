@@ -261,11 +261,12 @@ static uint64_t blocks_of_a_proof(const struct settle *s)
     return (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_BATCH_BLOCKS);
 }
 
-/* In a freeze, this node's programs may be those that the repair is going to list. */
+/* Without a `turn`, at once.  In a freeze, this node's programs may be those that the repair is
+ * going to list. */
 static bool may_prove(struct settle *s, struct node_turn *turn, const struct node_archive_batch *b)
 {
     struct td_addr verifier;
-    return settle_is_my_proof(s, turn, b) && settle_plan_choose(s, b) &&
+    return (turn == NULL || settle_is_my_proof(s, turn, b)) && settle_plan_choose(s, b) &&
            (s->proving.planning.wanted =
                 s->now.frozen != 0 ||
                 settle_find_verifier(s, &s->proving.planning.graph, &verifier));
@@ -277,24 +278,29 @@ static void begin(struct settle *s)
     const uint64_t first = s->unsent.end;
     const bool may_wait = s->now.frozen != 0 && first > s->now.proven && !s->hurry;
     struct node_archive_batch b;
-    if (s->now.committed > first && (settle_holds_proofs(s) || settle_budget_proves(s)) &&
-        !pauses(s) && node_archive_batch(s->config.archive, first, &b) == TD_OK &&
+    const bool is_due = s->now.committed > first && settle_is_due(s, s->now.committed - 1u);
+    s->proving.turn.due = s->proving.turn.due && is_due;
+    if (is_due && (settle_holds_proofs(s) || settle_budget_proves(s)) && !pauses(s) &&
+        node_archive_batch(s->config.archive, first, &b) == TD_OK &&
         (!may_wait || settle_is_late(s, &b)) && may_prove(s, &s->proving.turn, &b))
         remember(s);
 }
 
-/* Only a proof that waiting would not make longer, and only where this node would be first for it
- * or a deadline is near.  What fails is left to `begin`, and must not disturb the current proof. */
+/* Only a proof that is due or that waiting would not make longer, and only where this node would be
+ * first for it, a deadline is near, or it is urgent.  What fails is left to `begin`, and must not
+ * disturb the current proof. */
 static void begin_next(struct settle *s)
 {
     struct settle_proving *p = &s->proving;
     struct node_turn at_once = {.due = false};
+    bool skips_turn = false;
     struct node_archive_batch b;
     if (p->next_tried || s->hurry || s->budget.daily_gwei != 0 || settle_holds_proofs(s) ||
         s->now.committed <= p->current.last + 1 ||
         node_archive_batch(s->config.archive, p->current.last + 1, &b) != TD_OK ||
-        s->now.last_block + 1 < b.closed.first_block + blocks_of_a_proof(s) ||
-        !may_prove(s, &at_once, &b))
+        (settle_defers(s) ? !settle_is_due_after(s, p->current.last, &skips_turn)
+                          : s->now.last_block + 1 < b.closed.first_block + blocks_of_a_proof(s)) ||
+        !may_prove(s, skips_turn ? NULL : &at_once, &b))
         return;
     p->next_tried = true;
     remember(s);
@@ -610,7 +616,9 @@ static bool is_obsolete(struct settle *s)
         return node_turn_is_mine(&p->undone, p->current.first, UNDONE_TURNS,
                                  settle_option_ms(s, NODE_OPT_L1_RESUBMIT_AFTER), settle_now_ms());
     p->undone.due = false;
-    return !leads_on(s, &p->current);
+    /* What a faster prover has left of it may not be worth a proof yet. */
+    return !leads_on(s, &p->current) ||
+           (p->current.first < s->unsent.end && !settle_is_due(s, p->current.last));
 }
 
 /* False: L1 did not answer.  A range that L1 would not take now gets a hash proof, which every

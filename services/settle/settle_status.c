@@ -211,10 +211,12 @@ static json_t *lag(const struct node_proof_lag *is)
 {
     char turn[TD_ADDR_TEXT_BYTES];
     td_addr_print(turn, &is->turn);
-    return json_pack("{s:I,s:I,s:I,s:I,s:I,s:b,s:s}", "l1Time", (json_int_t)is->l1_time_s,
-                     "provenAt", (json_int_t)is->proven_s, "batch", (json_int_t)is->batch,
-                     "endedAt", (json_int_t)is->ended_s, "lateAfter", (json_int_t)is->late_after_s,
-                     "committed", is->is_committed, "turn", turn);
+    return json_pack("{s:I,s:I,s:I,s:I,s:I,s:b,s:I,s:s,s:b,s:s}", "l1Time",
+                     (json_int_t)is->l1_time_s, "provenAt", (json_int_t)is->proven_s, "batch",
+                     (json_int_t)is->batch, "endedAt", (json_int_t)is->ended_s, "lateAfter",
+                     (json_int_t)is->late_after_s, "committed", is->is_committed, "dueAt",
+                     (json_int_t)is->due_s, "reason", node_due_name(is->reason), "budget",
+                     is->has_budget, "turn", turn);
 }
 
 void settle_write_status(struct settle *s)
@@ -244,6 +246,9 @@ void settle_write_status(struct settle *s)
     json_object_set_new(root, "mockProofs", json_boolean(s->mock.on));
     json_object_set_new(root, "spent", spent(s));
     json_object_set_new(root, "lag", lag(&t->lag));
+    json_object_set_new(
+        root, "urgentProofs",
+        json_pack("[I,I]", (json_int_t)t->urgent_proofs.day, (json_int_t)t->urgent_proofs.used));
     json_object_set_new(root, "waits", text_of(s->waits));
     if (is_news(s, root))
         write_file(s, root);

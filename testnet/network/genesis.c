@@ -178,6 +178,7 @@ static void set_parameters(struct node_genesis *g, const struct testnet *t)
     else
         set_defaults(g, t);
     g->development = true;
+    g->proven_within_ms = 0; /* whatever a file says, each batch is proven at once */
     g->contract = g->deployer = g->factory = (struct td_addr){{0}};
     g->timestamp_ms = td_clock_wall_ms(&clock);
     g->block_interval_ms = t->interval_ms;

@@ -23,6 +23,7 @@ foreach name, row : {
   'chain_threads': [[], [chain_fixtures], 'unit', 120],
   'chain_version': [[], [chain_fixtures], 'unit', 240],
   'committer': [[], [chain_blocks], 'unit', 30],
+  'due': [[], [chain_batch], 'unit', 30],
   'envelope': [['envelope_bed.c'], [chain_envelope, envelope_vectors], 'unit', 60],
   'genesis': [[], [chain_fixtures], 'unit', 60],
   'key_cache': [[], [chain_blocks], 'unit', 30],
@@ -33,6 +34,8 @@ foreach name, row : {
       c_args: chain_args),
     suite: [row[2], 'chain'], timeout: row[3], env: test_env, depends: chain_images)
 endforeach
+test('chain-settlement-model', executable('settlement-model', 'settlement_model.c', dependencies: [l1_deploy]),
+  suite: ['unit', 'chain'], timeout: 120, env: test_env)
 # TD_CUTS=10000 makes a campaign of its power cuts.
 test('chain-page-log',
   executable('test_chain_page_log', 'test_page_log.c', 'test_page_log_crash.c', 'log_bed.c', '../storage/fault_vfs.c',

@@ -65,9 +65,8 @@ FAULTS = {
     "L1BalanceLow": {"l1_balance_ether": held(5, 0.1)},
     "L1BalanceRunsOut": {"l1_balance_ether": rising(-1, 200)},
     "L1Silent": {"l1_head_age_seconds": held(1, 600)},
-    "BatchesWait": {"l1_batch_lag": held(0, 3)},
-    "ProofsLag": {"proof_lag_blocks": held(0, 8000), "safe_height": held(10**9, 0),
-                  "head_height": held(8000, 8000)},
+    "BatchesWait": {"l1_batch_lag": ON},
+    "ProofsLag": {"proof_delay_seconds": held(0, 4000)},
     "BacklogHigh": {"backlog_units": held(0, 10**6), "backlog_bound_units": held(10**6, 10**6),
                     "proving_capacity": held(1, 1)},
     "BacklogBlocked": {"backlog_blocked": ON},
@@ -174,7 +173,7 @@ class Monitoring(unittest.TestCase):
         return found
 
     def test_each_rule_fires_names_its_node_and_ends_with_its_fault(self):
-        self.assertEqual(set(RULES), FAULTS.keys() | OF_TARGETS)
+        self.assertEqual(set(RULES), FAULTS.keys() | OF_TARGETS | {"ProofsStopped"})
         self.promtool([{"name": alert, "interval": "1m", "input_series": self.inputs(alert),
                         "promql_expr_test": [firing(alert, BEGIN - 5), firing(alert, END - 5, "n0"),
                                              firing(alert, LAST)]}
@@ -195,16 +194,22 @@ class Monitoring(unittest.TestCase):
                                          at("n0", "tandem_head_age_seconds", "", f"1x{LAST}")]}])
 
     def test_a_fast_chain_whose_nodes_are_scraped_seconds_apart_is_healthy(self):
-        """It makes 100 blocks a second, and its proofs take ten minutes. Only `stuck` has a fault."""
+        """It makes 100 blocks a second. Only `stuck` has a fault."""
         def node(name, heights):
             return [at(name, "tandem_head_height", "", heights), at(name, "tandem_peers", "", f"3x{LAST}"),
                     at(name, "tandem_chain_info", 'chain_id="1"', f"1x{LAST}")]
         series = [*node("n0", f"60000+6000x{LAST}"), *node("n1", f"61400+6000x{LAST}"),
-                  *node("stuck", f"60000+6000x{END} {60000 + 6000 * END}x{LAST - END}"),
-                  at("n0", "tandem_safe_height", "", f"0+6000x{LAST}"),
-                  at("n0", "tandem_proof_lag_blocks", "", f"60000x{LAST}")]
+                  *node("stuck", f"60000+6000x{END} {60000 + 6000 * END}x{LAST - END}")]
         self.promtool([{"interval": "1m", "input_series": series, "promql_expr_test": [
-            firing("HeightsDiffer", END - 5), firing("HeightsDiffer", END + 15, "stuck"), firing("ProofsLag", END)]}])
+            firing("HeightsDiffer", END - 5), firing("HeightsDiffer", END + 15, "stuck")]}])
+
+    def test_an_idle_chains_blocks_may_wait_eleven_hours_for_a_proof(self):
+        series = [at(name, "tandem_head_height", "", "0+300x300") for name in ("idle", "stuck")]
+        series += [at("idle", "tandem_safe_height", "", "0x131 38000x131 77000x36"),
+                   at("stuck", "tandem_safe_height", "", "0x200 60000x99")]
+        self.promtool([{"interval": "5m", "input_series": series, "promql_expr_test": [
+            firing("ProofsStopped", 13 * 60), firing("ProofsStopped", 15 * 60, "stuck"),
+            firing("ProofsStopped", 21 * 60 + 50)]}])
 
     def test_a_node_is_down_until_it_answers_and_nothing_scraped_is_no_good_news(self):
         days = 3 * 24 * 12  # in steps of five minutes

@@ -88,7 +88,7 @@ class Wrapping(unittest.TestCase):
         daemon, waiting = net.start("settle", "--home", net.home(), budget), net.settling()["closed"]
         self.assertIn("budget      spent until", net.run("l1", "status", "--home", net.home()).text())
         net.warp(140)
-        daemon.says("T4006.*as long as it may", PATIENCE_S)
+        daemon.says("T4006.*(as long as it may|would become overdue)", PATIENCE_S)
         batches = until("a proof", lambda: (net.settling()["proving"] or {}).get("batches"), PATIENCE_S)
         self.assertGreaterEqual(batches[1] + 1, waiting, "one proof has them all")
         net.accounts[8].run("bridge", "withdraw", "1ether", "--force", "--no-wait")

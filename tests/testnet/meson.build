@@ -60,6 +60,8 @@ test('testnet-l1', find_program('python3'),
 # It mostly waits for the delay between a proof and its settlement.
 test('testnet-mock', find_program('python3'), args: [files('mock_proofs.py'), tandem],
   suite: ['e2e', 'testnet'], timeout: 900, priority: 1, env: test_env)
+test('testnet-due-proofs', find_program('python3'), args: [files('due_proofs.py'), tandem],
+  suite: ['e2e', 'testnet'], timeout: 900, env: test_env)
 test('testnet-given-l1', find_program('python3'), args: [files('given_l1.py'), tandem],
   suite: ['e2e', 'testnet', 'campaign'], timeout: 600, env: test_env)
 test('testnet-geth-imitations', find_program('python3'), args: [files('geth_imitations.py'), tandem],

@@ -6,7 +6,8 @@ from tree import code_only, line_of, without_comments
 
 TITLE = "pure modules use no heap, clock, thread, I/O or floating point"
 
-PURE = ("consensus/", "executor/", "base/", "settlement/client/outbox.", "settlement/client/outbox_fees")
+PURE = ("consensus/", "executor/", "base/", "settlement/client/outbox.", "settlement/client/outbox_fees",
+        "chain/batch/due.")
 NOT_PURE = "base/host/"
 # The assertion prints and aborts: the one place where a pure module meets the C library.
 ASSERT = re.compile(r"^base/(core/)?assert\.[ch]$")

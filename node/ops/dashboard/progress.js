@@ -28,6 +28,7 @@ function outlook(status, height, taken, batch) {
     batch === null && " Its batch is still open.",
     silence ? [" ", silence] : [
       next.label === "proven" && proving && ` This node is proving: ${provingText(proving)}.`,
+      next.label === "proven" && !proving && status.l1.next && ` Next step: ${status.l1.next}.`,
       unproven?.late && next.label !== "settled" &&
         [" ", make("span", "warn", `Proofs are late: batch ${unproven.batch} has waited for ${age(unproven.age_ms)}.`)],
       waits && [" ", make("span", "warn", `Settlement waits: ${waits}`)]]];

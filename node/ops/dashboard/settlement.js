@@ -26,6 +26,7 @@ function turnText(status, { committed, turn }) {
 function lagFacts(status) {
   const { unproven, last_proof_age_ms: lastMs = null } = status.l1;
   return facts(
+    status.l1.next && ["Next step", status.l1.next],
     ["Oldest unproven", !unproven ? "none: every batch that has ended is proven" : make("span", unproven.late && "warn",
       "batch ", batchLink(unproven.batch), `, which ended ${age(unproven.age_ms)} ago`, unproven.late && ": late")],
     ["Last proof", lastMs !== null ? `${age(lastMs)} ago` : status.safe > 0 ? "its time is not known" : "none yet"],
