@@ -288,7 +288,7 @@ static uint32_t place_of(uint32_t i, uint64_t batch, uint32_t able)
     for (uint32_t k = 0; k < DAEMONS; k++) {
         set.v[k].addr.b[0] = (uint8_t)k;
         if (k < able)
-            bft_bitmap_set(&first, k);
+            bft_bitmap_add(&first, k);
     }
     const uint32_t leader = (uint32_t)(batch * UINT64_C(2654435761) >> 16) % DAEMONS;
     return node_turn_place_among(&set, leader, &first, &set.v[i].addr);
