@@ -747,6 +747,30 @@ Test(ops, what_keeps_settle_from_sending_is_on_every_page)
     json_decref(json("/status", 200));
 }
 
+Test(ops, a_proof_is_late_by_the_time_since_it_was_due)
+{
+    static struct node_ops_settling s = {.now_s = 40000,
+                                         .lag = {.batch = 7,
+                                                 .ended_s = 1000,
+                                                 .due_s = 40600,
+                                                 .reason = NODE_DUE_EMPTY,
+                                                 .late_after_s = 21600,
+                                                 .is_committed = true}};
+    fixture.view.settling = &s;
+    expect_on("/healthz", 200,
+              "\"settlement\":{\"health\":\"ready\",\"reason\":null,\"next\":\"the proof of batch "
+              "7 is due in 10 min: empty");
+    expect_on("/status", 200,
+              "\"late\":false,\"turn\":null,\"due_in_ms\":600000,\"reason\":\"empty\"}");
+    expect_on("/metrics", 200, "\ntandem_proof_delay_seconds 0\n");
+    s.now_s = s.lag.due_s + s.lag.late_after_s;
+    expect_on("/healthz", 200, "proofs are late: batch 7");
+    expect_on("/status", 200, "\"due_in_ms\":-21600000,");
+    expect_on("/metrics", 200, "\ntandem_proof_delay_seconds 21600\n");
+    json_decref(json("/status", 200));
+    json_decref(json("/healthz", 200));
+}
+
 Test(ops, texts_from_outside_break_nothing)
 {
     static const char evil[] =
