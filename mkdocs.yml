@@ -38,6 +38,7 @@ nav:
       - Transactions: [use/fees.md, use/ordering.md, use/encrypted.md]
   - Launch a chain:
       - operate/found.md
+      - operate/costs.md
       - Modes: [start/modes.md, operate/sequencer.md, operate/validium.md, operate/volition.md, operate/pairing.md,
                 operate/tee.md]
       - Provers: [operate/capacity.md, operate/proving.md, operate/gpu.md, operate/gpu-check.md]

@@ -12,7 +12,6 @@
 #define EMPTY_SHARE 8u
 /* Gas a second: an hour of it holds the largest request. */
 #define INBOX_RATE_MIN UINT64_C(5000)
-#define EMPTY_BLOCK_UNITS UINT64_C(8500)
 
 static uint64_t for_inbox(const struct node_genesis *g)
 {
@@ -27,7 +26,7 @@ static uint64_t for_empty_blocks(const struct node_genesis *g)
 {
     const uint64_t gap_ms = node_profile_idle_gap_ms(g);
     TD_ASSERT(gap_ms > 0);
-    return (EMPTY_SHARE * EMPTY_BLOCK_UNITS * 1000u + gap_ms - 1u) / gap_ms;
+    return (EMPTY_SHARE * NODE_EMPTY_BLOCK_UNITS * 1000u + gap_ms - 1u) / gap_ms;
 }
 
 /* A block's target has a floor.  Chains without the profile were accepted below this. */

@@ -12,6 +12,8 @@ struct node_genesis_report;
 /* Six hours of it stay below 2^53, which JSON numbers hold exactly. */
 #define NODE_CAPACITY_MAX (UINT64_C(1) << 38)
 
+#define NODE_EMPTY_BLOCK_UNITS UINT64_C(8500)
+
 /* The default of prover.max_lag_units. */
 #define NODE_LAG_UNITS_DEFAULT UINT64_C(432000000000)
 #define NODE_LAG_UNITS_UNSET UINT64_MAX

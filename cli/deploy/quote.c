@@ -11,7 +11,7 @@
 #include "common/exit_codes.h"
 #include "home/waiting.h"
 #include "l1/calls/calls.h"
-#include "l1/deploy/idle_cost.h"
+#include "l1/deploy/bill.h"
 #include "l1/format/funds.h"
 
 #define CALL_GAS 21000u
@@ -37,6 +37,8 @@ struct quote {
     uint64_t nonce;                            /* the account's next */
     bool foreign;                              /* it has sent something that is no step */
     uint64_t price;                            /* wei per gas */
+    uint64_t blob_price;                       /* only for printing, */
+    double load;                               /* and so is this */
     struct td_wei balance, fees, value;        /* the last two of the steps still to be sent */
     uint64_t total_gas, most_gas;              /* ... and so are these */
     struct td_wei needed;                      /* the balance that they take */
@@ -135,6 +137,7 @@ static enum td_error read_account(struct quote *q)
     const uint64_t min_tip = (uint64_t)node_config_number(&q->d->cli->config, NODE_OPT_L1_MIN_TIP);
     if (l1_rpc_prices(rpc, &q->head, &prices) != TD_OK)
         prices = (struct l1_prices){.base_fee = q->head.base_fee};
+    q->blob_price = prices.blob_fee != 0 ? prices.blob_fee : prices.base_fee / 16u;
     q->price = prices.base_fee + (prices.tip > min_tip ? prices.tip : min_tip);
     if (q->plan->count == 0 || !q->plan->steps[0].call.create) /* no address follows from a nonce */
         q->nonce = 0;
@@ -309,20 +312,21 @@ static void print_owners(const struct quote *q, FILE *out)
               out);
 }
 
-static struct node_l1_idle_cost idle_cost(const struct quote *q, bool pairing)
+static struct node_l1_terms terms_of(const struct quote *q, bool pairing)
 {
-    return node_l1_idle_cost(q->in->genesis, pairing,
-                             &(struct node_l1_repriced){q->slot_gas, q->calldata_gas});
+    const struct node_l1_committee *committee = &q->in->choices.committee;
+    return (struct node_l1_terms){.gas_wei = q->price,
+                                  .blob_gas_wei = q->blob_price,
+                                  .slot_gas = q->slot_gas,
+                                  .calldata_byte_gas = q->calldata_gas,
+                                  .pairing = pairing,
+                                  .is_validium = committee->count > 0 && !committee->volition};
 }
 
-static void print_idle_cost(const struct quote *q, FILE *out, bool pairing)
+static void print_bill(const struct quote *q, FILE *out, bool pairing)
 {
-    const struct node_l1_idle_cost gas = idle_cost(q, pairing);
-    fprintf(out,
-            "idle day   ~%.0f M gas (%.3fether) with %s proofs; ~%.0f M (%.3fether) on a budget\n",
-            (double)gas.usual / 1e6, (double)gas.usual * (double)q->price / 1e18,
-            pairing ? "pairing" : "hash", (double)gas.least / 1e6,
-            (double)gas.least * (double)q->price / 1e18);
+    const struct node_l1_terms terms = terms_of(q, pairing);
+    node_l1_bill_print(out, q->in->genesis, &terms, q->load);
 }
 
 static void print_cost(const struct quote *q, FILE *out)
@@ -339,15 +343,15 @@ static void print_cost(const struct quote *q, FILE *out)
     if (is_short(q))
         fprintf(out, "%s, with what pools demand in advance.\n",
                 l1_shortfall_text(shortfall, &q->account, q->balance, q->needed));
-    print_idle_cost(q, out, false);
-    print_idle_cost(q, out, true);
     const uint64_t most_gwei = USUAL_FEE_CAP_GWEI / l1_gas_limit(q->most_gas + 1u);
     if (q->price / GWEI >= most_gwei)
         fprintf(out,
                 "At an endpoint with the usual fee cap of 1ether, the largest step waits until gas "
                 "costs less than %" PRIu64 " gwei.\n",
                 most_gwei);
-    fputs("Nothing was sent.\n", out);
+    print_bill(q, out, false);
+    print_bill(q, out, true);
+    fputs("\nNothing was sent.\n", out);
 }
 
 static void print_text(const struct quote *q, FILE *out)
@@ -381,8 +385,26 @@ static json_t *json_wei(struct td_wei wei)
 
 static json_t *json_idle_cost(const struct quote *q, bool pairing)
 {
-    const struct node_l1_idle_cost gas = idle_cost(q, pairing);
-    return json_pack("{s:I,s:I}", "usual", (json_int_t)gas.usual, "least", (json_int_t)gas.least);
+    const struct node_l1_terms terms = terms_of(q, pairing);
+    return json_pack("{s:I,s:I}", "usual", (json_int_t)node_l1_bill(q->in->genesis, &terms, 0).gas,
+                     "least", (json_int_t)node_l1_bill_least_gas(q->in->genesis, &terms));
+}
+
+static json_t *json_day(const struct quote *q, const struct node_l1_terms *terms, double load)
+{
+    const struct node_l1_bill b = node_l1_bill(q->in->genesis, terms, load);
+    return json_pack("{s:f,s:f,s:f,s:f,s:f,s:f,s:f}", "load", load, "batches", b.batches, "proofs",
+                     b.proofs, "gas", b.gas, "cost", b.cost_wei, "fees", b.fees_wei, "haste",
+                     b.urgent_wei);
+}
+
+static json_t *json_bill(const struct quote *q, bool pairing)
+{
+    const struct node_l1_terms terms = terms_of(q, pairing);
+    const double even = node_l1_break_even(q->in->genesis, &terms);
+    return json_pack("{s:o,s:o,s:o}", "idle", json_day(q, &terms, 0), "busy",
+                     json_day(q, &terms, q->load), "breakEven",
+                     even > 0 ? json_real(even) : json_null());
 }
 
 static int print_json(const struct quote *q, FILE *out)
@@ -413,7 +435,10 @@ static int print_json(const struct quote *q, FILE *out)
     json_object_set_new(root, "idleDayGas",
                         json_pack("{s:o,s:o}", "hash", json_idle_cost(q, false), "pairing",
                                   json_idle_cost(q, true)));
-    json_dumpf(root, out, JSON_COMPACT);
+    json_object_set_new(
+        root, "bill",
+        json_pack("{s:o,s:o}", "hash", json_bill(q, false), "pairing", json_bill(q, true)));
+    json_dumpf(root, out, JSON_COMPACT | JSON_REAL_PRECISION(6));
     fputc('\n', out);
     json_decref(root);
     return NODE_EXIT_OK;
@@ -443,7 +468,7 @@ static int report(struct quote *q)
 }
 
 int node_l1_quote(const struct node_l1_deployment *d, const struct node_l1_plan_input *in,
-                  const struct node_l1_plan *plan)
+                  const struct node_l1_plan *plan, double load)
 {
     struct quote *q = calloc(1, sizeof *q);
     if (q == NULL)
@@ -452,6 +477,7 @@ int node_l1_quote(const struct node_l1_deployment *d, const struct node_l1_plan_
     q->in = in;
     q->plan = plan;
     q->account = in->account;
+    q->load = load;
     const int code = report(q);
     free(q);
     return code;

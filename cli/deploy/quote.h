@@ -7,11 +7,12 @@
 
 #include "cli/deploy/deploy.h"
 
-/* Print owners, addresses, gas and cost of `plan`, made from `in`, to d->out; as one JSON object
- * with --json.  An exit code, whose reason is on d->err: NODE_EXIT_CHECK_FAILED, after printing,
- * when a step is too large for this L1 or the account has sent something else. */
+/* Print owners, addresses, gas and cost of `plan`, made from `in`, to d->out, and the bill of a day
+ * that is idle or has this `load`; as one JSON object with --json.  An exit code, whose reason is
+ * on d->err: NODE_EXIT_CHECK_FAILED, after printing, when a step is too large for this L1 or the
+ * account has sent something else. */
 int node_l1_quote(const struct node_l1_deployment *d, const struct node_l1_plan_input *in,
-                  const struct node_l1_plan *plan);
+                  const struct node_l1_plan *plan, double load);
 
 /* Whether `account` can pay for the steps that are not `done`, and for `further` work, at the
  * present price.  If not, it names the sum on d->err and waits for it; NODE_EXIT_CHECK_FAILED after

@@ -17,7 +17,7 @@ struct node_draft {
     const struct node_cli *cli; /* loaded */
     FILE *out, *err;
     const char *path;
-    const char *profile, *name, *chain_id, *fee_vault, *capacity;
+    const char *profile, *name, *chain_id, *fee_vault, *capacity, *load, *proven_within;
     const char *l1, *l1_chain_id, *sender, *deployer, *factory, *data;
     bool no_l1, light;
     const char *csv, *stake;

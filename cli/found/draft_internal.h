@@ -6,3 +6,5 @@
 
 /* Write `g` to d->path if it reads back without an unsafe finding; describe it. */
 int node_draft_save(const struct node_draft *d, const struct node_genesis *g);
+/* Returns the value that a word KEY=VALUE gives this key, or NULL. */
+const char *node_draft_word(const struct node_draft *d, const char *key);

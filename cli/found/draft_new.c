@@ -1,16 +1,14 @@
 #define _POSIX_C_SOURCE 200809L
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/core/assert.h"
-#include "base/core/versions.h"
 #include "base/host/clock.h"
-#include "chain/genesis/capacity.h"
 #include "chain/genesis/reserved.h"
 #include "cli/found/draft_internal.h"
+#include "cli/found/sizing.h"
 #include "common/config/typed.h"
 #include "common/exit_codes.h"
 #include "home/home.h"
@@ -28,13 +26,12 @@ struct founding {
     struct node_predeploys predeploys;
     struct l1_rpc *rpc; /* with --l1 */
     char key_path[NODE_PATH_BYTES];
-    bool capacity_missing;
 };
 
 /* ---- parameters */
 
-/* What differs between profiles.  A batch is one transaction on L1, so long ones are cheap; an
- * epoch is how long a change of the validator set takes. */
+/* What differs between profiles.  An epoch is how long a change of the validator set takes.  Each
+ * batch costs a transaction on L1, so an idle one lasts as long; leaders end others sooner. */
 static const struct profile {
     const char *name;
     bool development;
@@ -42,9 +39,9 @@ static const struct profile {
     uint32_t batch_blocks_min, batch_blocks_max;
     uint64_t batch_ms_max;
 } PROFILES[] = {
-    {"production", false, 3600, 60, 600, 600000},
-    {"single", false, 3600, 60, 600, 600000}, /* and node_profile_apply */
-    {"fast", false, 3600, 60, 600, 600000},   /* likewise */
+    {"production", false, 3600, 60, 3600, 3600000},
+    {"single", false, 3600, 60, 3600, 3600000}, /* and node_profile_apply */
+    {"fast", false, 3600, 60, 3600, 3600000},   /* likewise */
     {"testnet", false, 600, 30, 300, 300000},
     {"development", true, 64, 16, 64, 120000},
 };
@@ -77,9 +74,9 @@ static bool apply_profile(struct founding *f)
     return true;
 }
 
-/* The value that a word KEY=VALUE gives this key, or NULL. */
-static const char *word_for(const struct node_cli *cli, const char *key)
+const char *node_draft_word(const struct node_draft *d, const char *key)
 {
+    const struct node_cli *cli = d->cli;
     const size_t len = strlen(key);
     for (size_t i = 0; i < cli->word_count; i++)
         if (strncmp(cli->words[i], key, len) == 0 && cli->words[i][len] == '=')
@@ -93,7 +90,7 @@ static void apply_flag(struct founding *f, const char *flag, const char *key, co
 {
     if (text != NULL)
         node_genesis_set(&f->g, &f->mistakes, key, text);
-    else if (need != NULL && !f->g.development && word_for(f->d->cli, key) == NULL)
+    else if (need != NULL && !f->g.development && node_draft_word(f->d, key) == NULL)
         node_genesis_refuse(&f->mistakes, TD_E_MALFORMED, "%s is missing: %s", flag, need);
 }
 
@@ -101,7 +98,7 @@ static void apply_arguments(struct founding *f)
 {
     const struct node_draft *d = f->d;
     const bool l1_named = d->no_l1 || d->l1 != NULL;
-    const char *why, *given = word_for(d->cli, "profile");
+    const char *why, *given = node_draft_word(d, "profile");
     const char *name = given != NULL ? given : d->profile;
     enum node_profile profile;
     if (name != NULL && node_profile_parse(&profile, name))
@@ -112,6 +109,7 @@ static void apply_arguments(struct founding *f)
     apply_flag(f, "--l1 URL", "l1.chainId", d->l1_chain_id,
                l1_named ? NULL : "an endpoint of L1; or give --l1-chain-id N, or --no-l1");
     apply_flag(f, "--capacity", "provingCapacity", d->capacity, NULL);
+    apply_flag(f, "--proven-within", "provenWithinMs", d->proven_within, NULL);
     apply_flag(f, "--factory", "l1.factory", d->factory, NULL);
     for (size_t i = 0; i < d->cli->word_count; i++) {
         char key[64];
@@ -139,44 +137,6 @@ static void apply_arguments(struct founding *f)
         node_genesis_refuse(&f->mistakes, TD_E_MALFORMED,
                             "--no-l1 excludes --l1, and only one of --no-l1, --sender and "
                             "--deployer may be given");
-}
-
-static void ask_capacity(struct founding *f, uint64_t least)
-{
-    char line[64];
-    (void)fprintf(f->d->err,
-                  "How many native units a second can one validator's provers sustain?\n"
-                  "The sum of their benchmarks, as in docs/operate/capacity.md [%" PRIu64 "]: ",
-                  least);
-    if (fgets(line, sizeof line, stdin) == NULL)
-        return;
-    size_t len = strlen(line);
-    while (len > 0 && isspace((unsigned char)line[len - 1u]))
-        line[--len] = '\0';
-    if (len > 0)
-        node_genesis_set(&f->g, &f->mistakes, "provingCapacity", line);
-}
-
-/* Chains for development or without an L1 need no provers, so they get a capacity only by name. */
-static void apply_capacity(struct founding *f)
-{
-    const struct node_draft *d = f->d;
-    struct node_genesis *g = &f->g;
-    const uint64_t least = node_capacity_min(g);
-    const bool needed = !g->development && !d->no_l1 && td_protocol_has_targets(g->version) &&
-                        least <= NODE_CAPACITY_MAX;
-    /* From version 3 on, a capacity would replace the target that was named. */
-    const bool has_target = word_for(d->cli, "nativeTarget") != NULL;
-    if (needed && !has_target && g->proving_capacity == 0 && f->mistakes.err == TD_OK &&
-        !d->cli->json && isatty(STDIN_FILENO) == 1 && isatty(fileno(d->err)) == 1)
-        ask_capacity(f, least);
-    f->capacity_missing = needed && g->proving_capacity == 0;
-    if (has_target)
-        return;
-    if (f->capacity_missing)
-        g->proving_capacity = least;
-    if (g->proving_capacity > 0)
-        g->native_target = node_capacity_target(g, g->proving_capacity);
 }
 
 /* Bounds between keys, before a key is made: what reading the file back would refuse. */
@@ -209,7 +169,7 @@ static int ask_chain_id(struct founding *f)
         return node_cli_fail(d->cli, d->err, NODE_EXIT_UNAVAILABLE,
                              "L1 does not answer: %s\n--l1-chain-id N works without it",
                              l1_rpc_why(f->rpc));
-    if ((d->l1_chain_id != NULL || word_for(d->cli, "l1.chainId") != NULL) &&
+    if ((d->l1_chain_id != NULL || node_draft_word(d, "l1.chainId") != NULL) &&
         id != f->g.l1_chain_id)
         node_genesis_refuse(&f->mistakes, TD_E_RANGE, "l1.chainId: --l1 serves chain %" PRIu64, id);
     f->g.l1_chain_id = id;
@@ -343,7 +303,7 @@ static int found(struct founding *f)
     if (wrong != NULL)
         return node_cli_fail(d->cli, d->err, NODE_EXIT_USAGE, "--data: %s", wrong);
     int code = d->l1 == NULL || d->no_l1 ? NODE_EXIT_OK : ask_chain_id(f);
-    apply_capacity(f);
+    const struct node_sizing sizing = node_draft_size(d, &f->g, &f->mistakes);
     try_reading(f);
     if (node_genesis_report_print(&f->mistakes, d->err, "tandem genesis new",
                                   NODE_FINDING_UNDEPLOYABLE) > 0)
@@ -352,17 +312,8 @@ static int found(struct founding *f)
         code = choose_deployer(f);
     if (code == NODE_EXIT_OK)
         code = node_draft_save(d, &f->g);
-    if (code == NODE_EXIT_OK && f->capacity_missing && f->g.proving_capacity == 0)
-        node_cli_warn(
-            d->cli, d->err,
-            "no proving capacity was named, so the chain can outrun its provers\nMake the file "
-            "anew with --capacity UNITS, or set prover.max_lag_units on all validators");
-    else if (code == NODE_EXIT_OK && f->capacity_missing)
-        node_cli_warn(
-            d->cli, d->err,
-            "no proving capacity was named, so the chain has the least, %" PRIu64
-            " native units a second\nFor a busier chain, make the file anew with --capacity UNITS",
-            f->g.proving_capacity);
+    if (code == NODE_EXIT_OK)
+        node_draft_explain(d, &f->g, &sizing);
     if (code == NODE_EXIT_OK && !d->cli->json)
         fprintf(
             d->out,

@@ -20,8 +20,10 @@ static const struct {
      "                    Add profile=single or profile=fast to the others\n"
      "  --name NAME       of the chain\n"
      "  --chain-id N      its EIP-155 id\n"
+     "  --load N          ether transfers a second that you expect on a busy day, or N/day\n"
+     "  --proven-within TIME  the longest from a transaction to its proof on L1 (1h)\n"
      "  --capacity UNITS  native units a second that its provers sustain (tandem prover bench);\n"
-     "                    else it is asked for, or the least is taken\n"
+     "                    else all three are asked for, or it follows from the other two\n"
      "  --data MODE       rollup, or volition: checks that the chain can have it, and says how\n"
      "  --factory ADDR    for a chain behind an existing bridge: see tandem chain create\n"
      "  --fee-vault ADDR  receives the tips\n"
@@ -30,13 +32,13 @@ static const struct {
      "                    address, --deployer ADDR. Else deployer.json is made beside the file\n"
      "  --sender-password-file F  for that key; else it is asked for\n"
      "  --light           encrypt it with 4 MiB of scrypt, for tests\n" FILE_HELP,
-     node_draft_new, 2, 14, 0, 64},
+     node_draft_new, 2, 16, 0, 64},
     {"add-account", "genesis add-account",
      "usage: tandem genesis add-account [ADDRESS AMOUNT]… [--csv FILE]\n\n"
      "Gives accounts a balance: 32ether, 1.5gwei, or a number of wei.\n\n"
      "  --csv FILE        lines of ADDRESS,AMOUNT, or a spreadsheet whose header names these two;\n"
      "                    under \"amount (ETH)\", a bare number is ether\n" FILE_HELP,
-     node_draft_add_accounts, 15, 2, 0, NODE_CLI_WORDS_MAX},
+     node_draft_add_accounts, 17, 2, 0, NODE_CLI_WORDS_MAX},
     {"add-validator", "genesis add-validator",
      "usage: tandem genesis add-validator REGISTRATION… [--stake AMOUNT]\n\n"
      "Adds validators from the signed files that `tandem init --validator` wrote for them.\n\n"
@@ -61,6 +63,8 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
         {.name = "--name", .value = &d.name},
         {.name = "--chain-id", .value = &d.chain_id},
         {.name = "--capacity", .value = &d.capacity},
+        {.name = "--load", .value = &d.load},
+        {.name = "--proven-within", .value = &d.proven_within},
         {.name = "--fee-vault", .value = &d.fee_vault},
         {.name = "--l1", .value = &d.l1},
         {.name = "--l1-chain-id", .value = &d.l1_chain_id},

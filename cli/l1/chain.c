@@ -27,7 +27,8 @@ static const char USAGE[] =
     "  --deposit AMT --for LIST  deposit that much for each of these addresses at the start\n"
     "  --trust-recipient  accept any fee vault, and deposits for contracts of L1, such as a Safe\n"
     "  --wait            for a factory that is not on L1 yet\n"
-    "  --dry-run         print the steps and their cost, and send nothing\n\n"
+    "  --dry-run         print the steps and their cost, and send nothing\n"
+    "  --load N          transfers a second of its busy day; else those at which fees rise\n\n"
     "Exit: 0 done; 1 refused; 69 L1 does not answer; 78 genesis, account or options do not fit.";
 
 static const char EQUIP_USAGE[] =
@@ -95,6 +96,7 @@ static int create(FILE *out, FILE *err, int argc, char **argv)
                                           {"--for", NULL, &c->deposit_for},
                                           {"--trust-recipient", &c->trust_recipient, NULL},
                                           {"--wait", &c->wait, NULL},
+                                          {"--load", NULL, &c->load},
                                           {"--dry-run", &c->dry_run, NULL}};
     const struct node_cli_spec spec = {.command = "chain create",
                                        .prints_json = true,

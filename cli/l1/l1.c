@@ -163,6 +163,8 @@ static const struct {
     {"deploy upgrade", "  --provisional     accept that no release has proven with that file\n"},
     {"deploy",
      "  --dry-run         deploy: print owners, addresses and cost, and send nothing\n"
+     "  --load N          deploy: transfers a second of its busy day; else those at which fees "
+     "rise\n"
      "  --upgrade         deploy: then go on with `tandem l1 upgrade`, and wait for it\n"},
 };
 static const char EXIT_CODES[] =
@@ -252,6 +254,7 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
         {.name = "--proofs", .value = &c->choices.proofs},
         {.name = "--setup", .value = &c->prover.setup_name},
         {.name = "--dry-run", .seen = &c->dry_run},
+        {.name = "--load", .value = &c->load},
         {.name = "--upgrade", .seen = &c->upgrade},
         {.name = "--unsigned", .value = &c->cold.file},
         {.name = "--from", .value = &c->cold.from},

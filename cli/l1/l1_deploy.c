@@ -15,6 +15,7 @@
 #include "common/exit_codes.h"
 #include "common/keys/keystore.h"
 #include "home/argument.h"
+#include "l1/deploy/bill.h"
 #include "l1/deploy/factory.h"
 #include "l1/format/values.h"
 
@@ -27,6 +28,7 @@ struct deploying {
     struct node_l1_plan plan;
     struct l1_keys keys;
     struct node_l1_genesis_file file;
+    double load;      /* of a dry run's busy day */
     uint32_t missing; /* validators without a registration */
     struct node_l1_registration registrations[BFT_SIGNERS_MAX];
 };
@@ -56,6 +58,11 @@ static int read_options(struct deploying *d)
     const struct l1_command *c = d->c;
     const struct node_cli *cli = &c->prover.cli;
     FILE *err = c->prover.err;
+    d->load = node_load_target(&c->genesis);
+    if (c->load != NULL && !c->dry_run)
+        return fail(d, NODE_EXIT_USAGE, "--load changes only the bill of a dry run");
+    if (c->load != NULL && !node_load_parse(&d->load, c->load))
+        return fail(d, NODE_EXIT_USAGE, "--load is " NODE_LOAD_RULE);
     int code = node_cli_amount(cli, err, "--stake-unit", c->unit != NULL ? c->unit : "1ether",
                                &d->in.stake_unit);
     if (code == NODE_EXIT_OK &&
@@ -315,7 +322,7 @@ static int deploy(struct deploying *d)
     if (code != NODE_EXIT_OK)
         return code;
     if (d->c->dry_run)
-        return node_l1_quote(&d->on, &d->in, &d->plan);
+        return node_l1_quote(&d->on, &d->in, &d->plan, d->load);
     d->on.out = l1_progress_stream(d->c);
     node_l1_deploy_announce(&d->on, &d->in.choices);
     code = node_l1_deploy_send(&d->on, &d->plan, &d->secret);

@@ -14,7 +14,7 @@ struct l1_command {
     struct prover_command prover; /* cli, out and err are everybody's */
     const char *url, *sender, *contracts, *source, *governor, *unit, *gift, *owner, *registry;
     struct node_l1_choice_flags choices;
-    const char *deposit, *deposit_for;
+    const char *deposit, *deposit_for, *load;
     bool upgrade, wait, dry_run, no_council, open, provisional, trust_recipient;
     struct plonk_key wrap_key;
     bool by_factory;          /* the command is `tandem chain create` */

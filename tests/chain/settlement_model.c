@@ -35,7 +35,7 @@
 #define PROOF_BLOCKS 5u
 #define L1_FINALITY_S (96u * L1_BLOCK_S)
 #define GAS_PRICE_WEI UINT64_C(1000000000)
-/* As in l1/deploy/idle_cost.c, with three signers. */
+/* As in l1/deploy/bill.c, with three signers. */
 #define COMMIT_GAS 165900u
 #define EPOCH_GAS 112000u
 #define FINALIZE_BATCH_GAS 15000u

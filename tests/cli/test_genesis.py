@@ -4,11 +4,13 @@ import json
 import os
 import pty
 import re
+import shlex
 import shutil
 import sys
 
 from tests.lib.cli import ALICE, BINARY, BOB, INPUTS, MISTYPED, NEW, PUBLISHED, Case
 from tests.lib.counted import run_counted
+from tests.lib.paths import ROOT
 from tools.lib.abi import ZERO
 from tools.lib.ports import flags, listening
 from tools.lib.process import Process, run
@@ -93,14 +95,51 @@ class Draft(Case):
         self.assertExit(78, *NEW, *L1, "--profile", "fast", "--capacity", "1048575", says="below 1048576")
         self.assertExit(0, *NEW, *L1, "--profile", "fast", says="the least, 1048576")
 
-    def test_a_terminal_is_asked_for_the_proving_capacity(self):
+    def test_a_terminal_is_asked_for_load_time_and_capacity(self):
         master, terminal = pty.openpty()
         self.addCleanup(os.close, master)
         self.addCleanup(os.close, terminal)
-        for typed, expected in ((b" 900000 \n", (900_000, 450_000)), (b"\n", (640_000, 320_000))):
+        for words, typed, within_ms, capacity in (
+                ([], b"\n\n 900000 \n", None, 900_000), ([], b"\n\n\n", None, 640_000),
+                ([], b" 100\n2h\n\n", 7_200_000, 2_850_800), (["--load", "100"], b"\n\n", None, 2_850_800),
+                (["--capacity", "700000"], b"", None, 700_000)):
             os.write(master, typed)
-            run(BINARY, *NEW, *L1, cwd=self.folder, env=self.env, stdin=terminal, stderr=terminal)
-            self.assertEqual(self.capacity(), expected)
+            run(BINARY, *NEW, *L1, *words, cwd=self.folder, env=self.env, stdin=terminal, stderr=terminal)
+            self.assertEqual(self.read("genesis.json").get("provenWithinMs"), within_ms)
+            self.assertEqual(self.capacity(), (capacity, capacity // 2))
+
+    def test_batches_and_capacity_follow_from_load_and_time(self):
+        for words, blocks_min, capacity, warning in (
+                (["--load", "20000/day"], 60, 640_000, "has the least"),
+                (["--load", "100"], 60, 2_850_800, "must sustain 2850800"),
+                (["--load", "100", "--capacity", "2850800"], 60, 2_850_800, ""),
+                (["--load", "100", "--capacity", "640000"], 60, 640_000, "fees rise above 22.4 transfers"),
+                (["--load", "1000"], 60, 28_508_000, "fees rise above 714.3 transfers"),
+                (["--proven-within", "4m"], 40, 4_808_571, "must sustain"),
+                (["--proven-within", "4m", "--capacity", "640000"], 40, 640_000, "a capacity of 4808571"),
+                (["--proven-within", "4m", "--capacity", "4808571", "batch.blocksMin=50"], 50, 4_808_571, ""),
+                (["blockIntervalMs=2s", "--capacity", "640000"], 30, 640_000, "")):
+            said = self.assertExit(0, *NEW, *L1, *words, says=warning).stderr
+            self.assertEqual((self.read("genesis.json")["batch"]["blocksMin"], self.capacity()[0], bool(said)),
+                             (blocks_min, capacity, bool(warning)), words)
+        for load in "0", "-1", "1e3", "nan", "0x10", "1,000", "5/hour", "0.5/day", "1000001", "1.2.3", "":
+            self.assertExit(78, *NEW, *L1, "--load", load, says="is not transfers a second")
+        self.assertExit(78, *NEW, *L1, "--proven-within", "12h", says="provenWithinMs")
+        self.assertEqual(os.listdir(self.folder), [])
+
+    def test_the_manual_has_the_bill(self):
+        page = (ROOT / "docs/operate/costs.md").read_text()
+
+        def bill(words):
+            said = self.assertExit(0, *NEW, *L1, *shlex.split(words)).stdout
+            (self.folder / "genesis.json").unlink()
+            return said[said.index("Settling with"):said.index("\nNext:")]
+        self.assertIn(bill(re.search(r"\\\n +(--load .*)", page)[1]), page)
+        rows = re.findall(r"^\| `(--load .*?)` \| (.*) \|$", page, re.MULTILINE)
+        self.assertGreater(len(rows), 4)
+        for words, figures in rows:
+            found = re.search(r"busy day .*, (.*)ether: (\d+) batches and (\S+) proofs\n.* pay (.*)ether", bill(words))
+            self.assertEqual(" | ".join(found.group(2, 3, 1, 4)), figures, words)
 
     def test_the_development_profile_needs_no_flags(self):
         made = self.json("genesis", "new", "--profile", "development", "--no-l1")

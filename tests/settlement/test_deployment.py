@@ -672,14 +672,24 @@ class NewChain(Case):
         self.assertIn(calldata("setVersion(uint64,uint64)", 1, 7)[2:], self.govern("repair", 6, self.chain, "--print"),
                       "version 1 has not ended while the chain is on it")
 
-    def test_the_manual_has_the_cost_of_an_idle_day(self):
+    def test_a_dry_run_has_the_bill(self):
         self.start_l1()
-        for seconds in (600, 3600):
-            self.make_production(epochLength=3600, blockIntervalMs=1000,
+        dry_run = "--dry-run", "--json", "--governor", STRANGER
+        for seconds, most in (600, 60e6), (3600, 40e6):
+            self.make_production(epochLength=3600, blockIntervalMs=1000, baseFeeMin="0.2gwei",
                                  batch=self.genesis["batch"] | {"blocksMax": seconds, "msMax": 1000 * seconds})
-            gas = self.deploy("--dry-run", "--json", "--governor", STRANGER)["idleDayGas"]
-            row = [f"{gas['hash'][how] / 1e9:.3f} / {gas['pairing'][how] / 1e9:.3f}" for how in ("usual", "least")]
-            self.assertIn(" | ".join(row), (ROOT / "docs/use/fees.md").read_text())
+            said = self.deploy(*dry_run, "--load", "2")
+            gas, bill = said["idleDayGas"], said["bill"]
+            self.assertLess(gas["hash"]["usual"], most)
+            self.assertEqual(bill["hash"]["idle"]["batches"], 86400 / seconds)
+        busy = bill["pairing"]["busy"]
+        self.assertEqual((busy["load"], busy["batches"]), (2, 144))
+        self.assertAlmostEqual(busy["fees"] / (2 * 86400 * 21000 * 2e8), 1, 5)
+        self.assertLess(bill["pairing"]["breakEven"], bill["hash"]["breakEven"] / 4)
+        even = self.deploy(*dry_run, "--load", bill["hash"]["breakEven"])["bill"]["hash"]["busy"]
+        self.assertAlmostEqual(even["fees"] / even["cost"], 1, delta=0.02)
+        self.assertIn("--load is transfers a second", self.deploy("--dry-run", "--load", "many", code=64))
+        self.assertIn("only the bill", self.deploy("--load", "2", code=64))
 
         def as_glamsterdam(method, params):
             """A new slot costs 80,000 more, and a byte of calldata 64. Settling on Hardhat takes the sums below."""
@@ -691,7 +701,8 @@ class NewChain(Case):
             self.url = repriced.url
             dearer = self.deploy("--dry-run", "--json", "--governor", STRANGER)["idleDayGas"]
         commit, epoch, proof = 80_000, 80_000, 240_000
-        self.assertEqual(dearer["pairing"]["usual"] - gas["pairing"]["usual"], 24 * (commit + epoch + proof))
+        self.assertAlmostEqual(dearer["pairing"]["usual"] - gas["pairing"]["usual"],
+                               24 * (commit + epoch) + bill["pairing"]["idle"]["proofs"] * proof, delta=10)
         self.assertGreater(dearer["hash"]["usual"], 1.35 * gas["hash"]["usual"])
 
     def change_proofs(self, kind):

@@ -46,7 +46,7 @@ def workers_row(home):
 class Provers(unittest.TestCase):
     def test_the_only_prover_goes_first(self):
         net = self.enterContext(Network(TANDEM))
-        net.up_with_l1("-n", COUNT, "--prover", "cpu", "--filler", "off", "--block-interval", 250)
+        net.up_with_l1("-n", COUNT, "--prover", "cpu", "--filler", "off", "--block-interval", 60 * COUNT)
         for service in PROVER, *map(settle_service, range(COUNT)):
             net.stop("services", service)
         net.await_contracts()
