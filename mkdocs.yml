@@ -54,6 +54,7 @@ nav:
                      SECURITY.md]
   - Internals:
       - internals/architecture.md
+      - internals/terms.md
       - Consensus: [internals/protocol.md, internals/protocol-messages.md, internals/protocol-snapshots.md,
                     internals/protocol-versions.md, internals/protocol-eras.md, internals/protocol-envelopes.md,
                     internals/protocol-skipping.md, internals/envelopes.md, model/README.md]
