@@ -660,6 +660,35 @@ Test(genesis, the_profile_fast_scales_the_defaults_that_count_blocks)
     node_config_reset(&c);
 }
 
+Test(genesis, the_time_to_a_proof_is_a_hint_whose_default_is_an_hour_outside_development)
+{
+    static struct node_genesis plain, hinted, again;
+    struct node_genesis_error e;
+    size_t len;
+    char *text = base_text();
+    char *named = with(text, "\"version\"", "\"provenWithinMs\":900000,\"version\"");
+    char *too_long = with(named, "900000,", "39600001,");
+    cr_assert_eq(parse(&plain, text, &e), TD_OK, "%s", e.text);
+    cr_assert_eq(parse(&hinted, named, &e), TD_OK, "%s", e.text);
+    cr_expect(td_hash_eq(&plain.config_hash, &hinted.config_hash));
+    cr_expect_neq(parse(&again, too_long, &e), TD_OK);
+    cr_expect_not_null(strstr(e.text, "provenWithinMs"), "%s", e.text);
+    char *written = genesis_text(&hinted, &len);
+    cr_assert_eq(parse(&again, written, &e), TD_OK, "%s", e.text);
+    cr_expect_eq(node_profile_proven_within_s(&again), 900);
+    plain.development = true;
+    cr_expect_eq(node_profile_proven_within_s(&plain), 0);
+    plain.development = false;
+    cr_expect_eq(node_profile_proven_within_s(&plain), 3600);
+    node_genesis_free(&plain);
+    node_genesis_free(&hinted);
+    node_genesis_free(&again);
+    free(text);
+    free(named);
+    free(too_long);
+    free(written);
+}
+
 Test(genesis, the_profile_replaces_defaults_and_nothing_that_an_operator_chose)
 {
     static struct node_genesis g;
