@@ -109,5 +109,7 @@ void shell_durability_audit(struct node_shell *s, const struct bft_guard *record
     const struct bft_vote *v = &record->vote;
     const struct bft_propose *p = &record->propose;
     audit(s, &s->audited.vote, "vote", &v->hash, v->epoch, v->round);
-    audit(s, &s->audited.proposal, "proposal", &p->hash, p->epoch, p->round);
+    /* Nor does a proposal leave once its round is over, and the core may have let its block go. */
+    if (!is_after(s->view.epoch, s->view.round, p->epoch, p->round))
+        audit(s, &s->audited.proposal, "proposal", &p->hash, p->epoch, p->round);
 }
