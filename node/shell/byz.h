@@ -12,6 +12,7 @@
  * reorder     its blocks have their transactions in the order of their senders' addresses
  * front-run   the same; it also prints plaintexts, and puts a transaction in front of them
  * no-shares   sends no decryption shares
+ * garble      sends a frame of an unknown kind behind each proposal
  * twin        two processes with one key, both honest (twin.c)
  *
  * 1. It signs with its own key only, and past the sign guard.
@@ -19,6 +20,8 @@
 #pragma once
 
 #include "node/shell/shell.h"
+
+#define BYZ_WORDS_MAX 256 /* of a command line */
 
 enum byz_kind {
     BYZ_NONE,
@@ -31,6 +34,7 @@ enum byz_kind {
     BYZ_REORDER,
     BYZ_FRONT_RUN,
     BYZ_NO_SHARES,
+    BYZ_GARBLE,
 };
 
 /* BYZ_NONE for an unknown name. */

@@ -20,7 +20,8 @@ static const char *const NAMES[] = {[BYZ_NONE] = "",
                                     [BYZ_TWIN] = "twin",
                                     [BYZ_REORDER] = "reorder",
                                     [BYZ_FRONT_RUN] = "front-run",
-                                    [BYZ_NO_SHARES] = "no-shares"};
+                                    [BYZ_NO_SHARES] = "no-shares",
+                                    [BYZ_GARBLE] = "garble"};
 
 enum byz_kind byz_kind_parse(const char *name)
 {
@@ -188,6 +189,17 @@ static bool propose_bad_qc(struct node_shell *s, const struct bft_msg *m)
     return true;
 }
 
+static void garble(struct node_shell *s, const struct bft_msg *m)
+{
+    static const uint8_t FRAME[] = {P2P_CONTROL_FIRST - 1u, 0};
+    struct p2p_body *body = p2p_body_new(td_bytes_of(FRAME, sizeof FRAME));
+    say(s, BFT_NO_PEER, m);
+    if (body == NULL)
+        return;
+    p2p_broadcast(s->net, P2P_NO_PEER, P2P_CONSENSUS, 0, body);
+    p2p_body_drop(body);
+}
+
 static bool lead(struct node_shell *s, const struct bft_msg *m)
 {
     switch (state.kind) {
@@ -202,6 +214,9 @@ static bool lead(struct node_shell *s, const struct bft_msg *m)
         return true;
     case BYZ_BAD_QC:
         return propose_bad_qc(s, m);
+    case BYZ_GARBLE:
+        garble(s, m);
+        return true;
     case BYZ_NONE:
     case BYZ_AMNESIA:
     case BYZ_TWIN:

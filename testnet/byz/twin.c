@@ -165,9 +165,9 @@ int byz_twin_run(int argc, char **argv)
     static const char *const names[] = {"p2p.listen", "rpc.http", "rpc.ws", "ops.listen"};
     char twin[3072], ports[4][64];
     /* argv: start --home HOME ... */
-    char *other[] = {argv[0],  argv[1],  twin,     ports[0],
-                     ports[1], ports[2], ports[3], (char *)"--node.name=twin",
-                     NULL};
+    char *other[BYZ_WORDS_MAX + 6] = {argv[0],  argv[1],  twin,     ports[0],
+                                      ports[1], ports[2], ports[3], (char *)"--node.name=twin"};
+    memcpy(other + 8, argv + 3, (size_t)(argc - 3) * sizeof *argv);
     sigset_t set;
     sigfillset(&set);
     sigprocmask(SIG_BLOCK, &set, NULL);
@@ -180,7 +180,7 @@ int byz_twin_run(int argc, char **argv)
     }
     /* Peers refuse the older address record once they have the newer one.  The twin, which nobody
      * dials, needs only its first connections, so it takes the older. */
-    const pid_t first = start(8, other);
+    const pid_t first = start(argc + 5, other);
     nanosleep(&(struct timespec){.tv_nsec = 200000000}, NULL);
     const pid_t pid[2] = {start(argc, argv), first};
     if (pid[0] < 0 || pid[1] < 0)

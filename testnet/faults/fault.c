@@ -17,7 +17,7 @@
 _Static_assert(TESTNET_FIRST_NODES <= 64, "a set of nodes is a mask of 64 bits");
 
 static const char *const NAMES[TESTNET_FAULT_KINDS] = {
-    "kill",  "stop", "pause", "partition", "link",      "clock",  "disk",  "byz",
+    "kill",  "stop", "pause", "partition", "link",      "clock",  "disk",  "byz",      "operator",
     "power", "io",   "busy",  "l1",        "submitter", "prover", "forge", "validator"};
 
 const char *testnet_fault_name(enum testnet_fault_kind kind)
@@ -205,13 +205,14 @@ static bool covers(const struct testnet_fault *f, uint32_t i, uint32_t j)
 void testnet_faults_link(struct testnet_link *out, const struct testnet_faults *f, uint32_t i,
                          uint32_t j)
 {
-    bool held = false;
+    bool held = false, is_relayed = false;
     uint32_t flap_ms = 0;
     *out = (struct testnet_link){0};
     for (uint32_t k = 0; k < f->count; k++) {
         const struct testnet_fault *x = &f->list[k];
         bool cut = x->kind == TESTNET_FAULT_PARTITION &&
                    (covers(x, i, j) || (!x->one_way && covers(x, j, i)));
+        is_relayed |= strcmp(x->word, "unlisted-relay") == 0 && testnet_nodes_have(x->a, j);
         if (cut && x->link.flap_ms == 0)
             held = true;
         else if (cut)
@@ -220,6 +221,7 @@ void testnet_faults_link(struct testnet_link *out, const struct testnet_faults *
             *out = x->link;
     }
     out->held = held;
+    out->is_relayed = is_relayed;
     if (flap_ms > 0)
         out->flap_ms = flap_ms;
 }
@@ -286,6 +288,7 @@ void testnet_fault_print(const struct testnet_fault *f, FILE *out)
         break;
     case TESTNET_FAULT_DISK:
     case TESTNET_FAULT_BYZ:
+    case TESTNET_FAULT_OPERATOR:
         fprintf(out, " %s", f->word);
         break;
     case TESTNET_FAULT_POWER:
@@ -371,8 +374,8 @@ bool testnet_rate_parse(uint64_t *out_bps, const char *text)
 
 bool testnet_disk_word(const char *text)
 {
-    static const char *const words[] = {"full", "eio",        "slow",      "torn",
-                                        "flip", "flip-guard", "lose-chain"};
+    static const char *const words[] = {"full", "eio",        "slow", "torn",
+                                        "flip", "flip-guard", "rot",  "lose-chain"};
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
         if (strcmp(text, words[i]) == 0)
             return true;
@@ -386,9 +389,9 @@ bool testnet_io_word(const char *text)
 
 bool testnet_byz_word(const char *text)
 {
-    static const char *const words[] = {"equivocate", "withhold",  "bad-root",
-                                        "bad-qc",     "amnesia",   "twin",
-                                        "reorder",    "front-run", "no-shares"};
+    static const char *const words[] = {"equivocate", "withhold", "bad-root", "bad-qc",
+                                        "amnesia",    "twin",     "reorder",  "front-run",
+                                        "no-shares",  "garble"};
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
         if (strcmp(text, words[i]) == 0)
             return true;
@@ -407,6 +410,10 @@ bool testnet_service_fault_parse(struct testnet_fault *f, const char *text)
         {TESTNET_FAULT_L1, "outage", NULL},
         {TESTNET_FAULT_L1, "drop-tx", NULL},
         {TESTNET_FAULT_L1, "lie", NULL},
+        {TESTNET_FAULT_L1, "fork", NULL},
+        {TESTNET_FAULT_L1, "bad-logs", NULL},
+        {TESTNET_FAULT_L1, "pool-full", NULL},
+        {TESTNET_FAULT_L1, "tx-size", " "},
         {TESTNET_FAULT_L1, "mine", " "},
         {TESTNET_FAULT_L1, "log-range", " "},
         {TESTNET_FAULT_L1, "log-results", " "},

@@ -6,6 +6,7 @@
  *            ├──▶ signals to processes                     kill stop pause
  *            ├──▶ the simulator                            power io busy
  *            ├──▶ another program in their place           byz
+ *            ├──▶ other options and files (mistakes.h)     operator
  *            └──▶ DIR/nK/fault/{clock,disk,point}          read by the node (common/fault/fault.h)
  *
  * 1. A fault has a number, never used twice, until it is cleared.
@@ -33,6 +34,7 @@ enum testnet_fault_kind {
     TESTNET_FAULT_CLOCK,     /* nodes a: wall clock + skew_ms */
     TESTNET_FAULT_DISK,      /* nodes a: `word` of TESTNET_DISK_WORDS */
     TESTNET_FAULT_BYZ,       /* nodes a run as `tandem-byz`, which lies as `word` says */
+    TESTNET_FAULT_OPERATOR,  /* nodes a and their `tandem settle` restart with the mistake `word` */
     /* Of the machines of nodes a, in the simulator (testnet/virtual/kernel/control.h). */
     TESTNET_FAULT_POWER, /* is cut, at once or at the `trigger` */
     TESTNET_FAULT_IO,    /* calls on the disk fail as `word` says, from the `trigger` on */
@@ -45,7 +47,7 @@ enum testnet_fault_kind {
     TESTNET_FAULT_FORGE,
     TESTNET_FAULT_VALIDATOR,
 };
-#define TESTNET_FAULT_KINDS 16u
+#define TESTNET_FAULT_KINDS 17u
 #define TESTNET_AMOUNT_MAX 10000u
 
 #define TESTNET_SERVICE_FAULTS                                                                     \
@@ -53,6 +55,9 @@ enum testnet_fault_kind {
     "     gas x50                      its base fee is 50 gwei instead of 1 or less\n"             \
     "     outage|drop-tx [n1]          it does not answer; it loses what is sent\n"                \
     "     lag 20|lie [n1]              nodes see it 20 blocks late; with another inbox\n"          \
+    "     fork|bad-logs [n1]           its blocks have other hashes; deposits other values\n"      \
+    "     pool-full [n1]               it refuses every transaction\n"                             \
+    "     tx-size 300 [n1]             or those of more bytes\n"                                   \
     "     mine 96                      so many blocks come at once\n"                              \
     "     log-range 10 [n1]            eth_getLogs spans at most so many blocks\n"                 \
     "     log-results 100 [n1]         and returns at most so many logs\n"                         \
@@ -78,6 +83,7 @@ struct testnet_link {
     uint64_t rate_bps;            /* bits a second; 0: unbounded */
     uint32_t flap_ms;             /* held for so long, then open for so long, and again; 0: never */
     bool held;
+    bool is_relayed; /* a new connection begins with a PROXY header */
 };
 
 struct testnet_fault {
@@ -155,10 +161,10 @@ bool testnet_percent_parse(uint32_t *out_ppm, const char *text);
 /* "64kbit", "1mbit": bits a second, at least 8,000. */
 bool testnet_rate_parse(uint64_t *out_bps, const char *text);
 /* One of the words that a disk, or a point of `--at-failpoint`, may be called. */
-#define TESTNET_DISK_WORDS "full eio slow torn flip flip-guard lose-chain"
+#define TESTNET_DISK_WORDS "full eio slow torn flip flip-guard rot lose-chain"
 bool testnet_disk_word(const char *text);
 #define TESTNET_BYZ_WORDS                                                                          \
-    "equivocate withhold bad-root bad-qc amnesia twin reorder front-run no-shares"
+    "equivocate withhold bad-root bad-qc amnesia twin reorder front-run no-shares garble"
 bool testnet_byz_word(const char *text);
 /* "reorg 3", "crash": word and amount of a fault of f->kind, TESTNET_FAULT_L1 or later. */
 bool testnet_service_fault_parse(struct testnet_fault *f, const char *text);
@@ -166,7 +172,7 @@ bool testnet_service_fault_parse(struct testnet_fault *f, const char *text);
 #define TESTNET_SERVICE_WORDS "settleK, signerK, daK, prover, fill or relay"
 #define TESTNET_IO_WORDS "error full no-sync"
 bool testnet_io_word(const char *text);
-#define TESTNET_CALL_WORDS "any open read write sync rename unlink"
+#define TESTNET_CALL_WORDS "any open read write sync rename unlink accept"
 /* The default of `span_ms`. */
 #define TESTNET_STALL_MS 500u
 #define TESTNET_STRIKE_MS 5000u

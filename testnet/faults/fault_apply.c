@@ -1,6 +1,8 @@
 /* Carrying faults out, and undoing them. */
 #define _POSIX_C_SOURCE 200809L
 #include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -14,6 +16,7 @@
 #include "common/exit_codes.h"
 #include "common/fault/fault.h"
 #include "testnet/faults/fault.h"
+#include "testnet/faults/mistakes.h"
 #include "testnet/network/daemons.h"
 #include "testnet/network/process.h"
 #include "testnet/network/restart.h"
@@ -176,6 +179,55 @@ static int lose_chains(const struct doing *d, const struct testnet_fault *f)
     return code == NODE_EXIT_OK && d->t->has_l1 ? start_all(d, &settles) : code;
 }
 
+static bool flip_bit(const char *path)
+{
+    struct stat about;
+    uint8_t byte;
+    if (stat(path, &about) != 0 || !S_ISREG(about.st_mode) || about.st_size == 0)
+        return true;
+    const int fd = open(path, O_RDWR | O_DSYNC | O_CLOEXEC);
+    const bool is_flipped = fd >= 0 && pread(fd, &byte, 1, about.st_size / 2) == 1 &&
+                            pwrite(fd, &(uint8_t){byte ^ 0x40u}, 1, about.st_size / 2) == 1;
+    if (fd >= 0)
+        (void)close(fd);
+    return is_flipped;
+}
+
+/* Damages each file that the manual says a node can do without, or make again. */
+static int rot(const struct doing *d, const struct testnet_fault *f)
+{
+    static const char *const FILES[] = {"data/peers.txt",           "data/chain.db.mempool",
+                                        "data/chain.db.lookup/*",   "data/chain.db.addresses/*",
+                                        "data/chain.db.snapshot-*", "data/chain.db.window*"};
+    char pattern[NODE_PATH_BYTES];
+    int code = NODE_EXIT_OK;
+    stop_all(d->t, f);
+    for (uint32_t node = 0; node < testnet_count(d->t); node++) {
+        for (size_t i = 0; i < sizeof FILES / sizeof FILES[0] && testnet_nodes_have(f->a, node);
+             i++) {
+            glob_t found = {};
+            testnet_path(pattern, d->t, node, FILES[i]);
+            (void)glob(pattern, 0, NULL, &found);
+            for (size_t k = 0; k < found.gl_pathc && code == NODE_EXIT_OK; k++)
+                if (!flip_bit(found.gl_pathv[k]))
+                    code = node_cli_fail(d->cli, d->err, NODE_EXIT_IO, "%s: %s", found.gl_pathv[k],
+                                         strerror(errno));
+            globfree(&found);
+        }
+    }
+    return code == NODE_EXIT_OK ? start_all(d, f) : code;
+}
+
+static int set_mistakes(const struct doing *d, const struct testnet_fault *f, bool begins)
+{
+    stop_all(d->t, f);
+    for (uint32_t i = 0; i < testnet_count(d->t); i++)
+        if (testnet_nodes_have(f->a, i) && testnet_mistake_set(d->t, i, f->word, begins) != 0)
+            return node_cli_fail(d->cli, d->err, NODE_EXIT_IO, "%s/n%" PRIu32 ": %s: %s", d->t->dir,
+                                 i, f->word, strerror(errno));
+    return start_all(d, f);
+}
+
 /* ---- begin */
 
 static int needs(const struct testnet *t, const struct testnet_fault *f, const struct node_cli *cli,
@@ -183,6 +235,7 @@ static int needs(const struct testnet *t, const struct testnet_fault *f, const s
 {
     bool links = f->kind == TESTNET_FAULT_PARTITION || f->kind == TESTNET_FAULT_LINK;
     bool files = f->kind == TESTNET_FAULT_CLOCK || f->kind == TESTNET_FAULT_DISK ||
+                 f->kind == TESTNET_FAULT_OPERATOR ||
                  (f->kind == TESTNET_FAULT_KILL && f->word[0] != '\0');
     if ((links || files) && (!t->faults || (links && !testnet_alive(&t->links))))
         return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
@@ -237,10 +290,14 @@ static int act(const struct doing *d, const struct testnet_fault *f)
             return flip_guards(d, f);
         if (testnet_loses_chain(f))
             return lose_chains(d, f);
+        if (strcmp(f->word, "rot") == 0)
+            return rot(d, f);
         return tell_all(t, f->a, "disk", f->word, cli, err);
     case TESTNET_FAULT_BYZ:
         stop_all(t, f);
         return start_as(d, f, f->word);
+    case TESTNET_FAULT_OPERATOR:
+        return set_mistakes(d, f, true);
     case TESTNET_FAULT_POWER:
     case TESTNET_FAULT_IO:
     case TESTNET_FAULT_BUSY:
@@ -303,6 +360,8 @@ static int undo(const struct doing *d, const struct testnet_fault *f)
     case TESTNET_FAULT_BYZ:
         stop_all(t, f);
         return start_all(d, f);
+    case TESTNET_FAULT_OPERATOR:
+        return set_mistakes(d, f, false);
     case TESTNET_FAULT_POWER:
     case TESTNET_FAULT_IO:
     case TESTNET_FAULT_BUSY:

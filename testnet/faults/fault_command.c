@@ -10,6 +10,7 @@
 #include "testnet/commands/commands.h"
 #include "testnet/faults/abuse.h"
 #include "testnet/faults/fault.h"
+#include "testnet/faults/mistakes.h"
 #include "testnet/network/daemons.h"
 
 static const char USAGE[] =
@@ -26,11 +27,13 @@ static const char USAGE[] =
     "       n1 torn                    power fails in the middle of a write\n"
     "       n1 flip|flip-guard         a bit of an old block, or of what the key has signed, "
     "rots\n"
+    "       n1 rot                     a bit rots in each file that it can make again\n"
     "       n1 lose-chain              restart it without its chain database\n"
     "  byz n3 KIND                     restart it as a validator that lies: equivocate withhold\n"
-    "                                  bad-root bad-qc amnesia reorder front-run no-shares,\n"
-    "                                  or twin: two nodes, one "
-    "key\n"
+    "                                  bad-root bad-qc amnesia reorder front-run no-shares\n"
+    "                                  garble, or twin: two nodes, one key\n"
+    "  operator n1 MISTAKE             restart it with a wrong option or key, such as no-l1,\n"
+    "                                  wrong-peer, empty-account, new-node-key or lost-guard\n"
     "  power n1                        in the simulator: its machine loses what is not synced\n"
     "  io n1 error|full|no-sync        one call on its disk fails; space ends; syncs do nothing\n"
     "       … --call sync --file guard.db --nth 3   where these two strike; else the seed decides\n"
@@ -173,6 +176,11 @@ static int parse_node_fault(struct fault_command *c, struct testnet_fault *f)
     if (f->kind == TESTNET_FAULT_BYZ) {
         if (cli->word_count != 3 || !testnet_byz_word(cli->words[2]))
             return wrong(c, "byz: expected one behind the node of " TESTNET_BYZ_WORDS);
+        snprintf(f->word, sizeof f->word, "%s", cli->words[2]);
+    }
+    if (f->kind == TESTNET_FAULT_OPERATOR) {
+        if (cli->word_count != 3 || !testnet_mistake_word(cli->words[2]))
+            return wrong(c, "operator: expected one behind the node of " TESTNET_MISTAKE_WORDS);
         snprintf(f->word, sizeof f->word, "%s", cli->words[2]);
     }
     return testnet_is_machine_fault(f) ? parse_machine_fault(c, f) : NODE_EXIT_OK;

@@ -11,9 +11,9 @@
 #define MS_NS UINT64_C(1000000)
 
 static const char *const CALLS[SIMK_SITES] = {
-    [SIMK_AT_ONCE] = "",         [SIMK_AT_ANY] = "any",      [SIMK_AT_OPEN] = "open",
-    [SIMK_AT_READ] = "read",     [SIMK_AT_WRITE] = "write",  [SIMK_AT_SYNC] = "sync",
-    [SIMK_AT_RENAME] = "rename", [SIMK_AT_UNLINK] = "unlink"};
+    [SIMK_AT_ONCE] = "",         [SIMK_AT_ANY] = "any",       [SIMK_AT_OPEN] = "open",
+    [SIMK_AT_READ] = "read",     [SIMK_AT_WRITE] = "write",   [SIMK_AT_SYNC] = "sync",
+    [SIMK_AT_RENAME] = "rename", [SIMK_AT_UNLINK] = "unlink", [SIMK_AT_ACCEPT] = "accept"};
 
 const char *testnet_call_name(enum simk_site site)
 {
@@ -45,6 +45,8 @@ const char *testnet_trigger_read(struct testnet_fault *f, const char *call, cons
     t->nth = nth;
     if (call != NULL && (call[0] == '\0' || !testnet_call_parse(&t->site, call)))
         return "a call among " TESTNET_CALL_WORDS;
+    if (t->site == SIMK_AT_ACCEPT && (file != NULL || (is_io && strcmp(f->word, "error") != 0)))
+        return "io = \"error\" and no file with accept";
     if (file != NULL &&
         (file[0] == '\0' || strlen(file) >= sizeof t->file || strpbrk(file, "/\"\\\n") != NULL))
         return "a file's name without its folder, such as guard.db or *.db-wal";
@@ -81,6 +83,10 @@ bool testnet_fault_covers(const struct testnet_fault *f, const struct testnet *t
                 return true;
         return false;
     }
+    if (f->kind == TESTNET_FAULT_OPERATOR && daemon >= TESTNET_NODES_MAX)
+        return t->has_l1 &&
+               testnet_fault_covers(
+                   &(struct testnet_fault){.kind = TESTNET_FAULT_SUBMITTER, .a = f->a}, t, daemon);
     if (f->kind == TESTNET_FAULT_PROVER)
         return daemon == testnet_service_daemon(TESTNET_PROVER);
     if (!testnet_is_machine_fault(f))

@@ -32,6 +32,9 @@
 #define LOSSES_MAX 8u
 #define READ_BYTES (256u << 10)
 
+/* Of the PROXY protocol's version 2: its signature, the command LOCAL, and no addresses. */
+static const char PROXY_HEADER[16] = "\r\n\r\n\0\r\nQUIT\n\x20";
+
 struct chunk {
     uint64_t due_ns;
     size_t len;
@@ -344,6 +347,8 @@ static void dial(struct pipe *p)
     }
     p->dialled = true;
     end_of(p, bev, 1);
+    if (p->l->link[p->from][p->to].is_relayed)
+        (void)bufferevent_write(bev, PROXY_HEADER, sizeof PROXY_HEADER);
     if (bufferevent_socket_connect(bev, (const struct sockaddr *)&to, sizeof to) != 0)
         pipe_free(p);
     else

@@ -141,6 +141,31 @@ static json_t *refuse_pruned(struct gateway_call *c, uint64_t number)
 
 /* ---- methods */
 
+/* Changes one digit of a member in hex, if that is long enough. */
+static void falsify(json_t *object, const char *key, size_t digit)
+{
+    const char *text = gateway_text(object, key);
+    const size_t at = strlen("0x") + digit;
+    if (strlen(text) > at)
+        json_object_set_new(
+            object, key,
+            json_sprintf("%.*s%c%s", (int)at, text, text[at] == '1' ? '2' : '1', text + at + 1));
+}
+
+static void falsify_deposits(const json_t *logs)
+{
+    constexpr size_t VALUE_END = 3u * 2u * L1_ABI_WORD - 1u; /* after the kind and the recipient */
+    char requested[TD_HASH_TEXT_BYTES];
+    const struct td_hash id = l1_abi_id(&ABI_CHAIN_REQUESTED_EVENT);
+    td_hash_print(requested, &id);
+    for (size_t i = 0; i < json_array_size(logs); i++) {
+        json_t *log = json_array_get(logs, i);
+        const char *event = json_string_value(json_array_get(json_object_get(log, "topics"), 0));
+        if (event != NULL && strcmp(event, requested) == 0)
+            falsify(log, "data", VALUE_END);
+    }
+}
+
 static json_t *answer_head(struct gateway_call *c)
 {
     return c->view.lags ? gateway_call_result(c, gateway_quantity(c->view.head))
@@ -160,6 +185,8 @@ static json_t *answer_block(struct gateway_call *c)
     if (number < c->view.oldest_block)
         return refuse_pruned(c, number);
     json_t *answer = gateway_call_forward(c);
+    if (number > 0 && c->endpoint->rules.fork)
+        falsify(json_object_get(answer, "result"), "hash", 0);
     if (number == 0 && c->endpoint->rules.no_base_fee)
         for (size_t i = 0; i < sizeof SINCE_LONDON / sizeof SINCE_LONDON[0]; i++)
             json_object_del(json_object_get(answer, "result"), SINCE_LONDON[i]);
@@ -274,6 +301,8 @@ static json_t *answer_logs(struct gateway_call *c)
     if (from < c->view.oldest_block)
         return refuse_pruned(c, from);
     json_t *answer = gateway_call_forward(c);
+    if (rules->bad_logs)
+        falsify_deposits(json_object_get(answer, "result"));
     const json_t *excess = json_array_get(json_object_get(answer, "result"), rules->log_results);
     if (rules->log_results == 0 ||
         !testnet_quantity(&first_excess, json_object_get(excess, "blockNumber")))

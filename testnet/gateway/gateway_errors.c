@@ -45,6 +45,8 @@ static const struct wording {
             [GATEWAY_NONCE_TOO_LOW] = {200, -32000, "nonce too low$X"},
             [GATEWAY_UNDERPRICED] = {200, -32000, "replacement transaction underpriced"},
             [GATEWAY_NO_FUNDS] = {200, -32000, "insufficient funds for gas * price + value$X"},
+            [GATEWAY_POOL_FULL] = {200, -32000, "txpool is full"},
+            [GATEWAY_OVERSIZED] = {200, -32000, "oversized data"},
             [GATEWAY_TIMEOUT] = {200, -32002, "request timed out"},
             [GATEWAY_UNAVAILABLE] = {503, 0, "Service Unavailable"},
             [GATEWAY_BAD_GATEWAY] = {502, 0, "Bad Gateway"},

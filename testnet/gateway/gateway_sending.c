@@ -283,6 +283,10 @@ json_t *gateway_call_send(struct gateway_call *c)
 {
     const char *hex = json_string_value(json_array_get(c->params, 0));
     const size_t cap = hex == NULL ? 0 : strlen(hex) / 2u, list_bytes = EXEC_TX_ARENA_BYTES(cap);
+    const struct gateway_rules *rules = &c->endpoint->rules;
+    if (rules->pool_full || (rules->tx_bytes_max > 0 && cap > rules->tx_bytes_max + 1u)) /* 0x */
+        return gateway_call_refuse(c, rules->pool_full ? GATEWAY_POOL_FULL : GATEWAY_OVERSIZED,
+                                   (struct gateway_figures){0});
     uint8_t *memory = hex == NULL ? NULL : malloc(list_bytes + cap);
     struct td_arena arena;
     struct exec_tx tx;

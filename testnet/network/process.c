@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -16,6 +17,7 @@
 #include "base/core/assert.h"
 #include "base/host/clock.h"
 #include "base/host/folder.h"
+#include "testnet/faults/mistakes.h"
 #include "testnet/virtual/kernel/control.h"
 
 /* Where the system has no descriptors for processes (Linux before 5.3), they are looked at this
@@ -34,17 +36,18 @@ bool testnet_variable_passes(const char *entry)
            strncmp(entry, CHECK, sizeof CHECK - 1u) == 0;
 }
 
-/* What passes of the caller's environment; malloc'ed. */
-static char **clean_environment(void)
+/* What passes of the caller's environment, and `more`, which may be NULL; malloc'ed. */
+static char **clean_environment(const char *more)
 {
     size_t count = 0, kept = 0;
     while (environ[count] != NULL)
         count++;
-    char **out = calloc(count + 1u, sizeof *out);
+    char **out = calloc(count + 2u, sizeof *out);
     TD_ASSERT(out != NULL);
     for (size_t i = 0; i < count; i++)
         if (testnet_variable_passes(environ[i]))
             out[kept++] = environ[i];
+    out[kept] = (char *)more;
     return out;
 }
 
@@ -63,6 +66,9 @@ static _Noreturn void become(const struct testnet_program *p, char **env, pid_t 
         _exit(126);
     if (p->bound && getppid() != parent) /* it ended before it was asked for */
         _exit(126);
+    if (p->files_max != 0 &&
+        setrlimit(RLIMIT_NOFILE, &(struct rlimit){p->files_max, p->files_max}) != 0)
+        _exit(126);
     (void)!nice(p->nice);
     int in = open("/dev/null", O_RDONLY);
     int out = testnet_log_open(p->log, p->is_watched);
@@ -76,7 +82,7 @@ static _Noreturn void become(const struct testnet_program *p, char **env, pid_t 
 
 int testnet_run_program(struct testnet_process *out, const struct testnet_program *p)
 {
-    char **env = clean_environment();
+    char **env = clean_environment(p->variable);
     pid_t parent = getpid(), pid = fork();
     if (pid == 0)
         become(p, env, parent);
@@ -100,10 +106,12 @@ int testnet_node_command(char program[NODE_PATH_BYTES], struct testnet_words *w,
     FILE *flags = fopen(path, "re");
     if (flags == NULL && errno != ENOENT)
         return -1;
-    while (flags != NULL && w->count < TESTNET_WORDS_MAX && fgets(path, sizeof path, flags) != NULL)
+    while (flags != NULL && w->count < TESTNET_WORDS_MAX - 1u &&
+           fgets(path, sizeof path, flags) != NULL)
         testnet_words_add(w, "%.*s", (int)strcspn(path, "\n"), path);
     if (flags != NULL)
         fclose(flags);
+    testnet_mistake_words(w, t, node, strcmp(command, "settle") == 0);
     testnet_path(path, t, node, TESTNET_PROGRAM_LINK);
     const ssize_t len = readlink(path, program, NODE_PATH_BYTES - 1u);
     if (len < 0)
@@ -118,11 +126,12 @@ static int spawn(struct testnet *t, uint32_t node, const char *word, bool lies, 
     char program[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
     struct testnet_words w = {.count = 0};
     testnet_path(log, t, node, "log");
-    const struct testnet_program p = {.path = program,
-                                      .argv = w.argv,
-                                      .log = log,
-                                      .bound = bound,
-                                      .nice = testnet_is_large(t) ? TESTNET_NICE_MAX : 0};
+    struct testnet_program p = {.path = program,
+                                .argv = w.argv,
+                                .log = log,
+                                .bound = bound,
+                                .nice = testnet_is_large(t) ? TESTNET_NICE_MAX : 0};
+    testnet_mistake_program(&p, t, node);
     int result = testnet_node_command(program, &w, t, node, word);
     if (result == 0 && lies) {
         free(w.argv[0]);

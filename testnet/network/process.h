@@ -12,10 +12,12 @@
 struct testnet_program {
     const char *path;
     char *const *argv;
-    const char *log; /* appended to */
-    bool bound;      /* it ends with this process, whatever ends this one */
-    int nice;        /* 0 to 19, on top of this process's */
-    bool is_watched; /* see testnet_log_open */
+    const char *log;      /* appended to */
+    bool bound;           /* it ends with this process, whatever ends this one */
+    int nice;             /* 0 to 19, on top of this process's */
+    bool is_watched;      /* see testnet_log_open */
+    const char *variable; /* NAME=VALUE that it gets besides, or NULL */
+    uint32_t files_max;   /* its hard limit of descriptors; 0: as this process's */
 };
 /* Opens a log for appending.  What a person has seen of a watched one, as on a terminal, no
  * simulated power cut takes back.  Returns a descriptor, or -1 with errno. */
@@ -26,8 +28,9 @@ int testnet_run_program(struct testnet_process *out, const struct testnet_progra
 /* This program, with a suffix to its name.  0, or -1 with errno. */
 int testnet_own_program(char out[NODE_PATH_BYTES], const char *suffix);
 
-/* Fills the program and the words of `tandem COMMAND --home DIR/nK`, as DIR/nK/program and
- * DIR/nK/flags change them.  Returns 0, or -1 with errno; the caller frees `w` either way. */
+/* Fills the program and the words of `tandem COMMAND --home DIR/nK`, as DIR/nK/program,
+ * DIR/nK/flags and an operator's mistake change them.  Returns 0, or -1 with errno; the caller
+ * frees `w` either way. */
 int testnet_node_command(char program[NODE_PATH_BYTES], struct testnet_words *w,
                          const struct testnet *t, uint32_t node, const char *command);
 

@@ -11,6 +11,7 @@
 #include "common/fault/fault.h"
 #include "node/ops/metric_names.h"
 #include "testnet/faults/abuse.h"
+#include "testnet/faults/mistakes.h"
 #include "testnet/network/accounts.h"
 
 #define COMMAND_TIMEOUT_MS 600000
@@ -398,6 +399,10 @@ static void words_of(struct parse *p, const struct node_toml_table *t, struct te
         bad(p, t, "kind", "l1 = true in [network]");
     else if (f->kind >= TESTNET_FAULT_L1 && (what == NULL || !testnet_service_fault_parse(f, what)))
         bad(p, t, "what", "one of this kind in `tandem testnet fault --help`");
+    if (f->kind == TESTNET_FAULT_OPERATOR && !testnet_mistake_word(what))
+        bad(p, t, "what", "a mistake such as no-l1, wrong-peer or lost-guard");
+    else if (f->kind == TESTNET_FAULT_OPERATOR)
+        snprintf(f->word, sizeof f->word, "%s", what);
     const char *byz = text(p, t, "byz");
     if (f->kind == TESTNET_FAULT_BYZ && (byz == NULL || !testnet_byz_word(byz)))
         bad(p, t, "byz", TESTNET_BYZ_WORDS);
@@ -621,7 +626,8 @@ static void fault(struct parse *p, const struct node_toml_table *t)
         f.victim = SCENARIO_ANSWERS;
     } else if (kind == NULL || !kind_of(&f.fault.kind, kind)) {
         bad(p, t, "kind",
-            "kill stop pause partition link clock disk byz power io busy rpc answer upgrade l1 "
+            "kill stop pause partition link clock disk byz operator power io busy rpc answer "
+            "upgrade l1 "
             "submitter prover forge or validator");
     }
     if (has(p, t, "program") && !f.upgrades)

@@ -280,6 +280,11 @@ static void check_ends(struct scenario_run *r)
                         d->bad_service[0] == '\0' ? "none ended by itself" : d->bad_service);
     if (d->bad_code[0] != '\0')
         scenario_result(scenario_add_check(r), "exit codes", false, "%s", d->bad_code);
+    if (scenario_main(r)->s.user_count == 0)
+        return;
+    scenario_check_alarms(r, scenario_add_check(r));
+    if (r->stops_daemons)
+        scenario_check_databases(r, scenario_add_check(r));
 }
 
 void scenario_check_commands(const struct scenario_run *r, struct scenario_check *c)

@@ -35,7 +35,7 @@ static bool can_cause(const struct testnet_fault *f, int code)
 {
     const bool stops = f->kind == TESTNET_FAULT_STOP || f->kind == TESTNET_FAULT_BYZ ||
                        f->kind == TESTNET_FAULT_SUBMITTER || f->kind == TESTNET_FAULT_PROVER ||
-                       damages(f);
+                       f->kind == TESTNET_FAULT_OPERATOR || damages(f);
     const bool is_torn = f->kind == TESTNET_FAULT_DISK && is_word(f, "torn");
     /* Only in the simulator is a late end after SIGTERM no matter of the machine's load. */
     if (code == KILLED && f->kind == TESTNET_FAULT_STOP)
@@ -46,6 +46,8 @@ static bool can_cause(const struct testnet_fault *f, int code)
         return stops;
     if (code > 128 || code == NODE_EXIT_INTERNAL) /* no fault excuses a crash */
         return false;
+    if (code == NODE_EXIT_RUNNING && is_word(f, "settle-twice"))
+        return true;
     if (testnet_forbids_restart(code))
         return damages(f);
     /* Any other code would send the operator after a file that is not lost. */

@@ -128,7 +128,7 @@ static bool hits_at_once(const struct testnet *t, const struct testnet_fault *f)
     for (uint32_t i = 0; i < TESTNET_DAEMONS; i++)
         if (testnet_fault_covers(f, t, i) && testnet_alive(testnet_daemon(t, i)))
             return true;
-    return f->kind == TESTNET_FAULT_BYZ ||
+    return f->kind == TESTNET_FAULT_BYZ || f->kind == TESTNET_FAULT_OPERATOR ||
            (f->kind >= TESTNET_FAULT_L1 && f->kind != TESTNET_FAULT_SUBMITTER);
 }
 

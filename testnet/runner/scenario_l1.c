@@ -146,10 +146,22 @@ static void check_accepted(struct scenario_run *r, enum node_l1_call call, const
         check_finalized(r, td_bytes_of(input, len), block);
 }
 
+/* Such a node knows of nothing that L1 has accepted. */
+static bool reads_no_l1(const struct scenario_run *r, uint32_t node)
+{
+    for (uint32_t i = 0; i < r->s.fault_count; i++)
+        if (r->faults[i].state == SCENARIO_ACTIVE && testnet_nodes_have(r->faults[i].set, node) &&
+            strcmp(r->s.faults[i].fault.word, "no-l1") == 0)
+            return true;
+    return false;
+}
+
 static void read_tags(struct scenario_run *r, uint32_t node)
 {
     static const char *const PARAMS[] = {"[\"safe\",false]", "[\"finalized\",false]"};
-    for (size_t i = 0; i < 2 && scenario_honest(r, node) && r->nodes[node].answers; i++) {
+    for (size_t i = 0;
+         i < 2 && scenario_honest(r, node) && r->nodes[node].answers && !reads_no_l1(r, node);
+         i++) {
         uint64_t height = r->l1.tags[node][i];
         json_t *block = testnet_rpc_call(&r->nodes[node].rpc, "eth_getBlockByNumber", PARAMS[i]);
         if (testnet_quantity(&height, json_object_get(block, "number")) &&

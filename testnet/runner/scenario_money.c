@@ -14,6 +14,7 @@
 #define SETTLEMENT_MS 240000
 /* For what follows settlement: L1's finality, claims, and the filler's own. */
 #define ARRIVAL_MS 180000
+#define HEALTH_MS 120000
 #define ORDER_S 600u /* for which `tandem bridge` offers one */
 #define POLL_STEPS 20u
 #define TIMEOUT_MS 5000u
@@ -119,6 +120,14 @@ static void check_liveness(struct scenario_run *r, struct scenario_check *c)
                             r->s.users[i].line, i);
 }
 
+static bool are_healthy(struct scenario_run *r, struct scenario_check *c)
+{
+    struct scenario_check second;
+    if (scenario_is_healthy(r, c) && r->second != NULL && !scenario_is_healthy(r->second, &second))
+        scenario_check_merge(c, &second);
+    return c->good;
+}
+
 /* ---- receipts */
 
 struct receipts {
@@ -126,8 +135,7 @@ struct receipts {
     uint64_t count, answers;
 };
 
-/* A node that has pruned that block, or begun after it, must say so. */
-static bool lacks_block(struct node_http_client *node, uint64_t height)
+bool scenario_lacks_block(struct node_http_client *node, uint64_t height)
 {
     char params[48];
     (void)snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",false]", height);
@@ -156,7 +164,7 @@ static bool take_receipt(struct scenario_run *r, uint32_t user, const char *line
                    has_other = now != NULL && !stands;
         json_decref(receipt);
         all->answers += stands;
-        if (has_other || (!stands && !lacks_block(node, height)))
+        if (has_other || (!stands && !scenario_lacks_block(node, height)))
             return scenario_result(all->check, "receipts", false,
                                    "n%" PRIu32 "%s has %s of %.18s…, which was in block %" PRIu64,
                                    i, r->first != NULL ? " of chain 2" : "",
@@ -340,4 +348,7 @@ void scenario_check_users(struct scenario_run *r)
     scenario_check_balances(r, balances);
     if (money != NULL && balances->good)
         check_senders(r, money);
+    (void)await(r, are_healthy, scenario_add_check(r), liveness->good ? HEALTH_MS : 0);
+    for (struct scenario_run *chain = r; chain != NULL; chain = chain->second)
+        scenario_check_answers(chain, scenario_add_check(chain));
 }

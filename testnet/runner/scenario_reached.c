@@ -9,6 +9,7 @@
 #include "base/host/log.h"
 #include "testnet/runner/scenario_run.h"
 
+#define JSON_BEGIN "{\"ts\":\""
 constexpr size_t KEY_BYTES = 96;
 constexpr int64_t DAY_MS = 86'400'000;
 
@@ -29,6 +30,13 @@ static bool key_of(char key[KEY_BYTES], const char *line)
         if (!isprint((unsigned char)*at)) /* a power cut has damaged it */
             return false;
     return true;
+}
+
+/* Returns false for a line in JSON that has no code. */
+static bool key_of_json(char key[KEY_BYTES], const char *line)
+{
+    const char *code = strstr(line, "\"code\":\"T");
+    return code != NULL && snprintf(key, KEY_BYTES, "code %.5s", strchr(code, 'T')) > 0;
 }
 
 /* Returns the line's time on the timeline. */
@@ -55,10 +63,13 @@ static void read_log(json_t *reached, const struct scenario_run *r, const char *
     char key[KEY_BYTES], *line = NULL;
     size_t room;
     FILE *log = fopen(path, "re");
-    while (log != NULL && getline(&line, &room, log) > 0)
-        if (strlen(line) > TD_TIMESTAMP_TEXT_BYTES && line[TD_TIMESTAMP_TEXT_BYTES - 2u] == 'Z' &&
-            key_of(key, line))
-            note(reached, key, time_of(r, line), node);
+    while (log != NULL && getline(&line, &room, log) > 0) {
+        const bool is_json = strncmp(line, JSON_BEGIN, strlen(JSON_BEGIN)) == 0;
+        const char *stamp = line + (is_json ? strlen(JSON_BEGIN) : 0);
+        if (strlen(stamp) > TD_TIMESTAMP_TEXT_BYTES && stamp[TD_TIMESTAMP_TEXT_BYTES - 2u] == 'Z' &&
+            (is_json ? key_of_json : key_of)(key, line))
+            note(reached, key, time_of(r, stamp), node);
+    }
     if (log != NULL)
         (void)fclose(log);
     free(line);

@@ -7,6 +7,7 @@
  *     scenario_network.c   choosing, making and starting the network
  *     scenario_daemons.c   the ends of nodes and services
  *     scenario_user.c   a user's process, whom scenario_money.c and scenario_balances.c check
+ *     scenario_health.c   whether each node has recovered; scenario_answers.c for what it serves
  *     scenario_signatures.c  what the nodes have signed
  *     scenario_watch.c  what the nodes say meanwhile
  *     scenario_l1.c     what L1 says, and which faults that begins
@@ -28,7 +29,7 @@
 
 /* Heights compared at the end: a day of one-second blocks. */
 #define SCENARIO_HEIGHTS_MAX 100000u
-#define SCENARIO_CHECKS 18u
+#define SCENARIO_CHECKS 22u
 #define SCENARIO_OUTPUT_BYTES 2048u
 /* A file in a user's home, and a line of its ledger; see scenario_user.c. */
 #define SCENARIO_HEALED "/healed"
@@ -279,8 +280,8 @@ struct td_addr scenario_user_address(const struct scenario *s, uint32_t index);
 int scenario_user_live(const struct scenario_run *r, uint32_t index);
 
 /* ---- scenario_money.c, scenario_balances.c and scenario_signatures.c */
-/* Waits for the users and their money, and adds the checks of liveness, money, receipts and
- * balances. */
+/* Waits for the users and their money, and adds the checks of liveness, money, receipts,
+ * balances, health and answers. */
 void scenario_check_users(struct scenario_run *r);
 void scenario_check_balances(struct scenario_run *r, struct scenario_check *c);
 /* The ether that a chain has taken from the bridge, and given to it, since its genesis. */
@@ -289,11 +290,20 @@ struct scenario_flows {
 };
 /* Adds those of this chain, up to a node's head.  Returns false if no node has all its traces. */
 bool scenario_flows_add(struct scenario_flows *sum, struct scenario_run *r);
+/* Returns whether the node says that it has pruned that block, or begun after it. */
+bool scenario_lacks_block(struct node_http_client *node, uint64_t height);
 void scenario_books_free(struct scenario_run *r);
 /* Returns false, and fills `c`, if a node has sent two signed messages for one slot.  *count is the
  * number of slots that were examined. */
 bool scenario_signed_once(const struct scenario_run *r, struct scenario_check *c, uint64_t *count);
 void scenario_check_durability(const struct scenario_run *r, struct scenario_check *c);
+
+/* ---- scenario_health.c and scenario_answers.c.  Each fills `c` for one chain. */
+bool scenario_is_healthy(struct scenario_run *r, struct scenario_check *c);
+void scenario_check_answers(struct scenario_run *r, struct scenario_check *c);
+void scenario_check_alarms(struct scenario_run *r, struct scenario_check *c);
+/* The daemons must have stopped. */
+void scenario_check_databases(struct scenario_run *r, struct scenario_check *c);
 
 /* ---- scenario_watch.c */
 void scenario_watch_init(struct scenario_run *r);

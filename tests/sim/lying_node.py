@@ -23,6 +23,10 @@ def falsify(call, result):
         return hex(int(result, 16) + 1)
     if method == "eth_getTransactionReceipt" and "silence" in LIES:
         return None
+    if method == "eth_getTransactionCount" and "pool" in LIES and params[1] == "pending":
+        return hex(int(result, 16) + 1)
+    if method == "eth_getLogs" and "logs" in LIES:
+        return result[1:]
     for lie, lying, member in (("state", "eth_getBlockByNumber", "stateRoot"),
                                ("certificate", "tandem_getQuorumCertificate", "blockHash"),
                                ("receipt", "eth_getTransactionReceipt", "blockHash")):

@@ -18,6 +18,7 @@ GUIDE = ROOT / "docs/use/simulator.md"
 SEEDS = 8  # a power cut may happen to lose nothing
 SMALL = '[network]\nsettle = "10s"\n'
 PAIR = '[network]\nnodes = 2\ninterval = "2s"\n'
+SLOW_PAIR = '[network]\nnodes = 1\nfollowers = 1\ninterval = "2s"\n'
 ROLLUP = '[network]\nprover = "mock"\nprofile = "single"\nfollowers = 1\n'
 PAYS = '[[user]]\ndoes = "pay"\nfor = "4s"\nnodes = "n0"\n'
 ANYTHING = '[[expect]]\nmetric = "running"\nop = ">="\nvalue = 0\n'
@@ -96,6 +97,24 @@ class Planted(unittest.TestCase):
     def test_balances_that_do_not_follow_from_traces(self):
         node = table("node", nodes="n0", program=str(ROOT / "tests/sim/lying_node.py"))
         self.trips({"balances"}, SMALL + node + PAYS, "--env", f"TANDEM={TANDEM},LIES=balance")
+
+    def test_a_node_with_a_wrong_state_and_a_pool_that_never_drains(self):
+        node = table("node", nodes="n1", program=str(ROOT / "tests/sim/lying_node.py"))
+        self.trips({"answers", "health"}, SLOW_PAIR + node + PAYS, "--env", f"TANDEM={TANDEM},LIES=balance+pool")
+        self.assertRegex(self.said["answers"], "^n1, eth_getBalance .*another node")
+        self.assertRegex(self.said["health"], "^n1 has the nonce")
+
+    def test_an_index_that_lacks_a_log(self):
+        node = table("node", nodes="n1", program=str(ROOT / "tests/sim/lying_node.py"))
+        self.trips({"answers"}, ROLLUP + node + table("user", does="withdraw", for_="1s", nodes="n0"),
+                   "--env", f"TANDEM={TANDEM},LIES=logs")
+        self.assertRegex(self.said["answers"], "^n1, eth_getLogs .*its blocks")
+
+    def test_a_lost_key_and_a_database_that_is_damaged_at_the_end(self):
+        lose = command("lose", "rm $TANDEM_HOME/keys/envelope.key", at="5s")
+        damage = command("damage", f"{sys.executable} -m sqlite3 $TANDEM_HOME/data/chain.db "
+                         "'UPDATE txs SET sum = 0'", at="end")
+        self.trips({"alarms", "databases"}, SLOW_PAIR + PAYS + lose + damage + fault("stop", nodes="n0", at="6s", for_="1s"))
 
     def test_a_settlement_that_dies_strands_a_withdrawal(self):
         self.trips({"services", "liveness", "money"}, ROLLUP + table("user", does="withdraw", for_="2s")

@@ -6,6 +6,7 @@
 
 #include "base/host/file.h"
 #include "common/fault/fault.h"
+#include "testnet/faults/mistakes.h"
 #include "testnet/runner/scenario.h"
 
 static struct scenario s;
@@ -246,6 +247,7 @@ Test(scenario, page_names_every_key_fault_and_metric)
         SCENARIO_EXPECT_KEYS SCENARIO_METRICS SCENARIO_COMMAND_METRICS SCENARIO_L1_METRICS);
     expect_named(page, "\n## Faults", SCENARIO_FAULT_KEYS TESTNET_DISK_WORDS " " TESTNET_BYZ_WORDS);
     expect_named(page, "\n## Faults", node_fault_point_names());
+    expect_named(page, "\n## Faults", TESTNET_MISTAKE_WORDS);
     for (uint32_t kind = 0; kind < TESTNET_FAULT_KINDS; kind++)
         expect_named(page, "\n## Faults", testnet_fault_name((enum testnet_fault_kind)kind));
     for (uint32_t event = 0; event < SCENARIO_EVENTS; event++)

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/host/list.h"
+#include "testnet/faults/mistakes.h"
 #include "testnet/virtual/swarm/hunt.h"
 
 static struct scenario s;
@@ -77,6 +79,23 @@ Test(swarm, has_all_of_the_fault_model)
     cr_expect_eq(largest, 10);
     cr_expect(exits > 0 && outages > SEEDS / 20 && reorgs > SEEDS / 20);
     cr_expect_eq(victims, 1u << SCENARIO_NETWORK | 1u << SCENARIO_ANSWERS | 1u << SCENARIO_USERS);
+}
+
+Test(swarm, has_each_rare_trouble_in_200_seeds)
+{
+    const char *words = TESTNET_MISTAKE_WORDS " fork bad-logs pool-full tx-size rot flip garble";
+    char word[TESTNET_FAULT_WORD];
+    uint32_t counts[32] = {};
+    for (uint64_t seed = 1; seed <= 200; seed++) {
+        const struct hunt_recipe recipe = usual(seed);
+        const char *rest = words;
+        expand(&recipe);
+        for (size_t i = 0; td_list_next(word, sizeof word, &rest, TD_LIST_WORDS); i++)
+            for (uint32_t k = 0; k < s.fault_count; k++)
+                counts[i] += strcmp(s.faults[k].fault.word, word) == 0;
+    }
+    for (size_t i = 0; td_list_next(word, sizeof word, &words, TD_LIST_WORDS); i++)
+        cr_expect_geq(counts[i], 3, "%s", word);
 }
 
 Test(swarm, varies_a_seed_only_from_that_moment_on)

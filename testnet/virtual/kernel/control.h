@@ -37,6 +37,7 @@ enum simk_site {
     SIMK_AT_SYNC,
     SIMK_AT_RENAME,
     SIMK_AT_UNLINK,
+    SIMK_AT_ACCEPT, /* of a connection; SIMK_AT_ANY means the calls on files */
     SIMK_SITES,
 };
 

@@ -113,7 +113,9 @@ static bool can_strike(const struct simk_fault *fault, const struct simk_trigger
     const struct simk_trigger *wanted = &fault->trigger;
     return !fault->has_struck && fault->kind != SIMK_NO_SYNC && fault->kind != SIMK_BUSY &&
            (fault->kind != SIMK_FULL || grows) &&
-           (wanted->site == SIMK_AT_ANY || wanted->site == at->site) && names(wanted, at->file);
+           ((wanted->site == SIMK_AT_ANY && at->site != SIMK_AT_ACCEPT) ||
+            wanted->site == at->site) &&
+           names(wanted, at->file);
 }
 
 long simk_fault_at(struct simk_call *c, enum simk_site site, const char *pattern, bool grows)
@@ -136,7 +138,9 @@ long simk_fault_at(struct simk_call *c, enum simk_site site, const char *pattern
                 simk_record(c, 0); /* so that --stop-at finds it */
                 cut_power(c, f->machine);
             }
-            result = site != SIMK_AT_OPEN ? -EIO : grows ? -ENOSPC : -ENFILE;
+            result = site != SIMK_AT_OPEN && site != SIMK_AT_ACCEPT ? -EIO
+                     : grows                                        ? -ENOSPC
+                                                                    : -ENFILE;
         }
         if (f->fault.kind == SIMK_FULL && f->fault.has_struck && grows)
             result = -ENOSPC;

@@ -152,7 +152,9 @@ static long try_accept(struct simk_call *c)
 
 long simk_call_accept(struct simk_call *c)
 {
-    return simk_stream_call(c, POLLIN, 0, try_accept);
+    static const char NO_FILE[SIMK_FILE_BYTES] = {};
+    const long failed = simk_fault_at(c, SIMK_AT_ACCEPT, NO_FILE, false);
+    return failed != 0 ? failed : simk_stream_call(c, POLLIN, 0, try_accept);
 }
 
 long simk_call_shutdown(struct simk_call *c)

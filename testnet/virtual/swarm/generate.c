@@ -374,6 +374,7 @@ static void write_faults(struct generator *g)
         at_ms = at_ms < span_ms ? at_ms : span_ms;
         written += gen_random_faults(g, at_ms, span_ms - at_ms, recipe->faults - written);
     }
+    gen_rare_troubles(g, span_ms);
 }
 
 static uint32_t variation_of(uint64_t seed, uint32_t index)

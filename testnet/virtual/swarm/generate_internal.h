@@ -3,6 +3,7 @@
  *     generate.c           the network, its users, and the order of all
  *     generate_faults.c    random faults, alone and in pairs
  *     generate_spells.c    what lasts through them, and what follows them
+ *     generate_rare.c      mistakes of operators, and other troubles that few seeds have
  *     generate_clients.c   faults of answers, of commands and of users */
 #pragma once
 
@@ -36,11 +37,13 @@ struct generator {
     uint32_t epoch;                      /* its blocks; 0: no run reaches its end */
     struct target target;                /* of the latest fault that had one */
     uint32_t old_nodes;                  /* which begin with another release */
-    uint32_t spared;     /* nodes that the fault which is being written leaves out */
-    bool keeps_target;   /* for the fault that is being written */
-    bool aims_at_second; /* faults of nodes hit the second chain */
-    bool team_acts;      /* it has commands in the timeline, or faults */
-    bool recurs;         /* faults come again while the team's commands run */
+    uint32_t spared;      /* nodes that the fault which is being written leaves out */
+    bool keeps_target;    /* for the fault that is being written */
+    bool aims_at_second;  /* faults of nodes hit the second chain */
+    bool team_acts;       /* it has commands in the timeline, or faults */
+    bool recurs;          /* faults come again while the team's commands run */
+    bool has_spent_spare; /* a validator stays away for long, so the quorum needs all others */
+    bool has_lying_l1;
 };
 
 static inline uint32_t below(struct generator *g, uint32_t bound)
@@ -82,8 +85,15 @@ void gen_aimed_fault(struct generator *g, uint32_t at_ms);
 
 /* ---- generate_spells.c.  The random faults begin within `span_ms`, and are over at `end_ms`. */
 
+/* Returns the validators of which any one may stay away. */
+uint32_t gen_dispensable(const struct generator *g);
 void gen_spells(struct generator *g, uint32_t span_ms);
 void gen_ending(struct generator *g, uint32_t end_ms);
+
+/* ---- generate_rare.c */
+
+void gen_rare_troubles(struct generator *g, uint32_t span_ms);
+void gen_envelope_troubles(struct generator *g, uint32_t at_ms);
 
 /* ---- generate_clients.c */
 

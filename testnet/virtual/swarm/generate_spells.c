@@ -51,9 +51,8 @@ static void write_expectation(struct generator *g, const char *claim, uint32_t a
     gen_set(g, "of", nodes);
 }
 
-/* Returns the validators of which any one may stay away.  A liar may have halted for good, and
- * where the others prune only n0 has every block. */
-static uint32_t dispensable(const struct generator *g)
+/* A liar may have halted for good, and where the others prune only n0 has every block. */
+uint32_t gen_dispensable(const struct generator *g)
 {
     uint32_t set = 0;
     for (uint32_t node = g->recipe->mode == HUNT_PRUNE; node < g->validators; node++)
@@ -66,6 +65,7 @@ static uint32_t dispensable(const struct generator *g)
 static void write_bare_quorum(struct generator *g, uint32_t end_ms, uint32_t absent)
 {
     const uint32_t at_ms = below(g, end_ms / 3u);
+    g->has_spent_spare = true;
     gen_begin(g, "stop", at_ms, end_ms - at_ms + QUORUM_MS);
     gen_set(g, "nodes", absent);
     write_expectation(g, "metric = \"blocks\"\nop = \">=\"\nvalue = 2", end_ms, QUORUM_MS,
@@ -170,7 +170,7 @@ static void write_lies(struct generator *g, uint32_t span_ms)
 {
     static const char *const LIES[] = {"equivocate", "equivocate", "withhold", "bad-root",
                                        "bad-qc",     "amnesia",    "twin",     "reorder",
-                                       "front-run",  "no-shares"};
+                                       "front-run",  "no-shares",  "garble"};
     for (uint32_t rest = g->liars; rest != 0; rest &= rest - 1u) {
         const uint32_t at_ms = below(g, span_ms / 4u),
                        turn_ms = span_ms / 4u + 1000u + below(g, span_ms / 2u);
@@ -225,15 +225,18 @@ static void write_long_outage(struct generator *g, uint32_t end_ms)
     fprintf(g->out, "what = \"%s\"\n", below(g, 2) == 0 ? "outage" : PICK(g, FAULTS));
 }
 
-/* Two of the endings need all other faults to be over, and take a client's node away for long. */
+/* Most endings need all other faults to be over, and take a client's node away for long. */
 void gen_ending(struct generator *g, uint32_t end_ms)
 {
     const enum hunt_mode mode = g->recipe->mode;
-    const uint32_t choice = below(g, 8), absent = mode == HUNT_SINGLE ? 1u << 1 : dispensable(g);
+    const uint32_t choice = below(g, 8),
+                   absent = mode == HUNT_SINGLE ? 1u << 1 : gen_dispensable(g);
     if (choice >= 6)
         write_long_outage(g, end_ms);
     else if (g->team_acts)
         return;
+    else if (choice >= 3 && mode == HUNT_ENCRYPTED && g->epoch != 0)
+        gen_envelope_troubles(g, end_ms + QUIET_MS);
     else if (choice < 3 && absent != 0)
         write_bare_quorum(g, end_ms, gen_one_of(g, absent));
     else if (choice == 3 || choice == 4 || mode == HUNT_SINGLE || mode == HUNT_PRUNE)
