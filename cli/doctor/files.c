@@ -12,9 +12,16 @@
 #include "base/host/secret.h"
 #include "cli/doctor/doctor_internal.h"
 #include "common/exit_codes.h"
+#include "common/keys/group.h"
 #include "consensus/guard.h"
 #include "node/signer/home.h"
 #include "storage/guard.h"
+
+static bool is_shared(const struct stat *folder)
+{
+    const mode_t shared = folder->st_mode & (S_IRWXG | S_IRWXO);
+    return shared != 0 && !(shared == S_IRWXG && node_group_is_private(folder->st_gid));
+}
 
 void doctor_check_folder(struct doctor *d)
 {
@@ -26,7 +33,7 @@ void doctor_check_folder(struct doctor *d)
         doctor_say(d, "home", DOCTOR_FAIL, "no folder %s: tandem init --home %s", home, home);
     else if (access(home, W_OK | X_OK) != 0)
         doctor_say(d, "home", DOCTOR_FAIL, "%s cannot be written by this user: chown it", home);
-    else if (stat(keys, &st) == 0 && (st.st_mode & (S_IRWXG | S_IRWXO)) != 0)
+    else if (stat(keys, &st) == 0 && is_shared(&st))
         doctor_say(d, "home", DOCTOR_FAIL, "others can look into %s: chmod 700 %s", keys, keys);
     else
         doctor_say(d, "home", DOCTOR_PASS, "%s", home);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/host/secret.h"
+#include "common/keys/group.h"
 #include "common/keys/keystore.h"
 
 /* Two keystores, their passwords and the transport key, with room to spare. */
@@ -103,8 +104,13 @@ static enum td_error check_access(const char *path, const struct stat *st,
                     (unsigned)st->st_uid);
     if (shared == 0 || (shared == S_IRGRP && is_credential(path, st)))
         return TD_OK;
+    const bool as_fs_group = shared == (S_IRGRP | S_IWGRP);
+    if (as_fs_group && node_group_is_private(st->st_gid))
+        return TD_OK;
     return fail(error, TD_E_RANGE, "mode %04o lets others at the key; run: chmod 600 on it%s", mode,
-                shared == S_IRGRP ? " (the group may read only under $CREDENTIALS_DIRECTORY)" : "");
+                shared == S_IRGRP ? " (the group may read only under $CREDENTIALS_DIRECTORY)"
+                : as_fs_group     ? " (a pod's fsGroup must be a group of this user alone)"
+                                  : "");
 }
 
 /* Up to the end.  A pipe that has a writer is waited for without limit: it may be asking a person.

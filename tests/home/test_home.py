@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A home folder from outside: init, keys, guard, config, doctor, status; their exit codes and that nothing is
 ever replaced. Usage: test_home.py TANDEM"""
+import grp
 import json
 import os
 import socket
@@ -173,6 +174,18 @@ class Home(unittest.TestCase):
             self.assertFalse((self.home / "keys/v.json").exists(), content)
         source.chmod(0o640)
         self.expect(77, tandem("keys", "import", "v", source, "--password-file", self.password, home=self.home))
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can run a command in any group")
+    def test_a_volume_of_kubernetes_works_unless_its_group_has_other_members(self):
+        def after_mounting(group, groups, *words):
+            run("chgrp", "-R", group, self.home)
+            run("chmod", "-R", "ug+rwX", self.home)
+            return run(BINARY, *words, "--home", self.home, extra_groups=groups, code=None)
+        self.init()
+        nameless, shared = 54321, grp.getgrnam("users").gr_gid
+        for group, groups, code in ((nameless, [nameless], 0), (0, [], 0), (nameless, [], 77), (shared, [shared], 77)):
+            self.expect(code, after_mounting(group, groups, "init"), "fsGroup" if code else "")
+            self.assertEqual("others can look" in after_mounting(group, groups, "doctor").stdout, code != 0)
 
     def test_open_permissions_are_77(self):
         self.init()
