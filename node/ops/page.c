@@ -32,6 +32,20 @@ static int readyz(struct node_ops_text *t, const struct node_ops_view *v)
     return 503;
 }
 
+/* A StatefulSet or a rolling update that waited for /readyz would wait for a quorum, which needs
+ * the pods that it has yet to start, and for ever for a standby. */
+static int localz(struct node_ops_text *t, const struct node_ops_view *v)
+{
+    struct node_component_health c[NODE_COMPONENT_COUNT];
+    (void)node_ops_health(v, c);
+    if (c[NODE_COMPONENT_LOOP].health >= NODE_NOT_READY ||
+        c[NODE_COMPONENT_STORAGE].health >= NODE_NOT_READY ||
+        strcmp(node_ops_what_stopped(v), "node") == 0)
+        return readyz(t, v);
+    node_ops_print(t, "ready\n");
+    return 200;
+}
+
 static int healthz(struct node_ops_text *t, const struct node_ops_view *v)
 {
     struct node_component_health c[NODE_COMPONENT_COUNT];
@@ -80,6 +94,7 @@ int node_ops_page(struct node_ops_text *out, const struct node_ops_view *view, c
     } pages[] = {
         {"/livez", TYPE_TEXT, livez, true},
         {"/readyz", TYPE_TEXT, readyz, true},
+        {"/localz", TYPE_TEXT, localz, true},
         {"/healthz", TYPE_JSON, healthz, true},
         {"/status", TYPE_JSON, status, true},
         {"/metrics", "text/plain; version=0.0.4; charset=utf-8", metrics, with_metrics},

@@ -646,6 +646,25 @@ Test(ops, the_duty_is_told_apart_from_readiness)
     expect_duty("follower", "null");
 }
 
+Test(ops, localz_waits_for_this_node_but_not_for_a_quorum_or_the_signer)
+{
+    struct node_ops_view *v = &fixture.view;
+    v->peer_count = 0;
+    v->quorum_stake = UINT32_MAX;
+    v->sync = NODE_SYNC_UNCONFIRMED;
+    v->signer_error = "the signer serves another node";
+    expect_on("/readyz", 503, "network");
+    expect_on("/localz", 200, "ready");
+    v->sync = NODE_SYNC_BEHIND;
+    expect_on("/localz", 503, "catching up");
+    setup();
+    v->disk_free_bytes = 0;
+    expect_on("/localz", 503, "0 MiB of disk left");
+    setup();
+    v->shutting_down = true;
+    expect_on("/localz", 503, "shutting down");
+}
+
 Test(ops, a_node_that_cannot_read_l1_says_so_on_every_page)
 {
     expect_on("/metrics", 200, "\ntandem_l1_read_blocked 0\n");
@@ -814,7 +833,8 @@ Test(ops, pages_are_served_as_configured)
     cr_assert_str_eq(type, "text/plain; charset=utf-8");
     text.len = 0;
     cr_assert_eq(node_ops_page(&text, &fixture.view, "/", false, false, &type), 404);
-    cr_assert_eq(text.len, strlen("no such page; there are: /livez /readyz /healthz /status\n"));
+    cr_assert_eq(text.len,
+                 strlen("no such page; there are: /livez /readyz /localz /healthz /status\n"));
     cr_assert_eq(node_ops_page(&text, &fixture.view, "/metrics", false, false, &type), 404);
 }
 
