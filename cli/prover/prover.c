@@ -27,6 +27,7 @@
 #include "services/worker/prover_batch.h"
 #include "services/worker/prover_device.h"
 #include "services/worker/prover_fleet.h"
+#include "services/worker/prover_health.h"
 #include "services/worker/prover_outlook.h"
 #include "services/worker/prover_take.h"
 
@@ -50,6 +51,7 @@ static const char OPTIONS[] =
     "  --out FILE     a new file for what is made\n"
     "  --name NAME    of a worker in the list of jobs (host and process)\n"
     "  --lease TIME   without a sign of life after which a worker loses its job (60s)\n"
+    "  --listen HOST:PORT  where a worker serves /livez, /readyz, /healthz and /metrics\n"
     "  --onchain      the contract on L1 at --verifier ADDRESS verifies, too; --l1 URL is a node\n"
     "                 of L1, --sender FILE holds the key of the account that pays, or [l1] has "
     "them\n"
@@ -454,6 +456,9 @@ static int add(struct prover_command *c)
 static int work(struct prover_command *c)
 {
     char text[NODE_SETUP_TEXT_BYTES];
+    const int code = c->listen != NULL ? prover_health_serve(&c->w, c->listen) : NODE_EXIT_OK;
+    if (code != NODE_EXIT_OK)
+        return code;
     const enum td_error err = node_setup_open(&c->setup, &c->cli, c->setup_name, text);
     if (err != TD_OK && c->setup_name != NULL)
         return node_setup_exit(&c->cli, c->err, err, text);
@@ -598,7 +603,8 @@ static const struct command COMMANDS[] = {
      "add the jobs for one proof for L1 of several runs, each of which begins where the one\n"
      "      before ended: `tandem exec block --each --witness` writes them"},
     {"add", add, 1, 1, "", "INPUT [--elf IMAGE]", "add a job: the proof that `run` makes"},
-    {"work", work, 0, 0, "--name --lease", "[--elf IMAGE] [--name NAME] [--lease TIME]",
+    {"work", work, 0, 0, "--name --lease --listen",
+     "[--elf IMAGE] [--name NAME] [--lease TIME] [--listen HOST:PORT]",
      "be a worker for the jobs in HOME/data/jobs.db or at prover.queue, until told to stop"},
     {"list", list, 0, 0, "", "", "the jobs, who works on them, and how long it will take"},
     {"fleet", fleet, 1, 1, "", "status [--json] | serve [--ops.listen HOST:PORT]",
@@ -652,24 +658,17 @@ static void print_usage(FILE *to)
 static int dispatch(struct prover_command *c, const struct command *command, int argc, char **argv)
 {
     char name[32], *usage = usage_of(command);
-    struct node_cli_flag flags[] = {{.name = "--elf", .value = &c->elf_path},
-                                    {.name = "--guest", .value = &c->guest},
-                                    {.name = "--set", .value = &c->set_name},
-                                    {.name = "--threads", .value = &c->threads},
-                                    {.name = "--setup", .value = &c->setup_name},
-                                    {.name = "--device", .value = &c->device},
-                                    {.name = "--out", .value = &c->file},
-                                    {.name = "--l1", .value = &c->l1},
-                                    {.name = "--verifier", .value = &c->verifier},
-                                    {.name = "--sender", .value = &c->sender},
-                                    {.name = "--name", .value = &c->worker},
-                                    {.name = "--lease", .value = &c->lease},
-                                    {.name = "--onchain", .seen = &c->onchain},
-                                    {.name = "--wrap", .seen = &c->wrap},
-                                    {.name = "--repeat", .value = &c->repeat},
-                                    {.name = "--gas-rate", .value = &c->gas_rate},
-                                    {.name = "--scale", .value = &c->scale},
-                                    {.name = "--limit", .value = &c->limit}};
+    struct node_cli_flag flags[] = {
+        {.name = "--elf", .value = &c->elf_path},      {.name = "--guest", .value = &c->guest},
+        {.name = "--set", .value = &c->set_name},      {.name = "--threads", .value = &c->threads},
+        {.name = "--setup", .value = &c->setup_name},  {.name = "--device", .value = &c->device},
+        {.name = "--out", .value = &c->file},          {.name = "--l1", .value = &c->l1},
+        {.name = "--verifier", .value = &c->verifier}, {.name = "--sender", .value = &c->sender},
+        {.name = "--name", .value = &c->worker},       {.name = "--lease", .value = &c->lease},
+        {.name = "--listen", .value = &c->listen},     {.name = "--onchain", .seen = &c->onchain},
+        {.name = "--wrap", .seen = &c->wrap},          {.name = "--repeat", .value = &c->repeat},
+        {.name = "--gas-rate", .value = &c->gas_rate}, {.name = "--scale", .value = &c->scale},
+        {.name = "--limit", .value = &c->limit}};
     if (usage == NULL)
         return NODE_EXIT_INTERNAL;
     snprintf(name, sizeof name, "prover %s", command->name);

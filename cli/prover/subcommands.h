@@ -14,7 +14,7 @@ struct prover_command {
     const char *setup_name;
     struct node_setup setup; /* zeroed until a command opens it */
     struct td_addr verifier_address;
-    const char *worker, *lease, *device;
+    const char *worker, *lease, *listen, *device;
     struct td_log log;
     struct node_worker w; /* configured from the above */
     /* Of the progress line. */

@@ -22,6 +22,7 @@
 #include "home/notify.h"
 #include "services/worker/prover_batch.h"
 #include "services/worker/prover_device.h"
+#include "services/worker/prover_health.h"
 #include "services/worker/prover_outlook.h"
 #include "services/worker/prover_take.h"
 #include "services/worker/wrapper.h"
@@ -36,11 +37,13 @@
 #define STALL_LEASES 10u
 
 static atomic_bool told_to_stop;
+static struct prover_health *health; /* this process's */
 
 static void on_signal(int number)
 {
     (void)number;
     told_to_stop = true;
+    health->phase = PROVER_STOPPING;
 }
 
 /* The workers of a process. */
@@ -113,6 +116,7 @@ static void show_life(struct worker *w)
         if (crew->workers[i].awake_ms <= crew->fed_ms)
             return;
     crew->fed_ms = now_ms;
+    health->alive_ns = prover_now_ns();
     node_notify_alive();
 }
 
@@ -127,6 +131,7 @@ static bool try_again(struct worker *w, enum td_error err, const struct store_er
                                                             .mod = "prover",
                                                             .msg = "the job store answers again"});
     w->cut_off = err == TD_E_BUSY;
+    health->store_away = w->cut_off;
     show_life(w);
     if (w->cut_off && !told_to_stop)
         nanosleep(&(struct timespec){.tv_nsec = RETRY_NS}, NULL);
@@ -300,6 +305,7 @@ static enum td_error give_back(struct worker *w, enum td_error err, const char *
         err = store_jobs_return(w->jobs, w->job.id, w->job.attempt, fault, text, w->failures_max,
                                 prover_now_ms(), error);
     while (try_again(w, err, error));
+    health->jobs[PROVER_RETURNED] += err == TD_OK;
     return err;
 }
 
@@ -320,6 +326,7 @@ static enum td_error hand_in(struct worker *w, const struct node_proof *proof,
         err = store_jobs_finish(w->jobs, w->job.id, w->job.attempt,
                                 td_bytes_of(proof->bytes, proof->len), prover_now_ms(), error);
     while (try_again(w, err, error));
+    health->jobs[PROVER_DONE] += err == TD_OK;
     if (err == TD_OK)
         say_done(w, proof);
     return err;
@@ -330,6 +337,7 @@ static void report(struct worker *w, struct gpu_counts more)
 {
     struct store_error error;
     w->device.usable = w->c->has_gpu && gpu_is_usable(&w->c->gpu);
+    health->gpu_unusable = !w->device.usable && w->device.name[0] != '\0';
     w->device.proofs += more.proofs;
     w->device.failures += more.failures;
     w->device.fallbacks += more.fallbacks;
@@ -376,6 +384,7 @@ static enum td_error work_on(struct worker *w, struct store_error *error)
     keeper_stop(&keeper);
     if (c->has_gpu)
         report(w, proof.gpu.counts);
+    health->jobs[PROVER_LOST] += err == TD_E_NOTFOUND;
     if (err == TD_E_NOTFOUND)
         prover_warn(c, NODE_T_JOB_LOST, "a job was lost", w->job.id,
                     "its lease ran out, or it is no longer wanted");
@@ -488,7 +497,9 @@ static enum td_error serve(struct worker *w, bool *has_served, struct store_erro
             show_job(w, w->job.id);
             w->crew->idle -= w->is_idle;
             w->is_idle = false;
+            health->proving++;
             err = work_on(w, error);
+            health->proving--;
         } else if (err == TD_E_NOTFOUND) {
             if (w->is_idle && w->crew->idle == w->crew->count)
                 node_prover_idle();
@@ -554,6 +565,7 @@ static int work_together(struct worker *workers, uint32_t count)
     int code = NODE_EXIT_OK;
 
     c->serving = true;
+    health->phase = PROVER_SERVING;
     catch_signals();
     while (started < count &&
            pthread_create(&workers[started].thread, NULL, work, &workers[started]) == 0)
@@ -578,6 +590,9 @@ static int work_together(struct worker *workers, uint32_t count)
 int prover_work(struct node_worker *c)
 {
     uint64_t lease_s = c->config.lease_s != 0 ? c->config.lease_s : LEASE_SECONDS;
+    health = prover_health_of(c);
+    health->alive_ns = prover_now_ns();
+    health->phase = PROVER_STARTING;
     int code = prover_load(c);
     if (code != NODE_EXIT_OK)
         return code;

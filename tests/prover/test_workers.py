@@ -15,7 +15,9 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.paths import scratch
+from tools.lib.ports import free_address
 from tools.lib.process import Process, run
+from tools.lib.rpc import page
 from tools.lib.waiting import until
 
 BAD_WORKER = sys.argv.pop()
@@ -102,6 +104,26 @@ class Workers(unittest.TestCase):
         self.assertEqual(stopped.wait(120), 0)
         self.assertIn("waiting", self.job())
         self.finished()
+
+    def test_its_port(self):
+        """No proof is finished."""
+        address = free_address()
+
+        def ask(path):
+            return page(f"http://{address}{path}")
+        worker = self.worker("--listen", address)
+        worker.until("it is ready", lambda: ask("/readyz") == (200, "ready\n"))
+        self.assertEqual((ask("/livez"), ask("/nothing")[0]), ((200, "alive\n"), 404))
+        for other, code in ((address, 69), ("9647", 64)):
+            self.assertIn("--listen", run(*self.command("work", "--listen", other), code=code).stderr)
+
+        self.add(OTHER_ELF)
+        until("it gives that job back", lambda: 'tandem_worker_jobs_total{result="returned"} 1' in ask("/metrics")[1])
+        run(*self.command("add", self.path / "input", "--elf", HELLO_ELF))
+        until("it holds the next", lambda: "\ntandem_worker_jobs_proving 1\n" in ask("/metrics")[1])
+        self.assertEqual(worker.stop(), 0)
+        self.assertNotIn("proving", self.job())
+        until("the port ends with the worker", lambda: ask("/livez")[0] == 0)
 
     def test_one_that_hangs(self):
         self.add()
