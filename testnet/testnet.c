@@ -5,6 +5,7 @@
 #include "common/exit_codes.h"
 #include "home/options.h"
 #include "testnet/commands/commands.h"
+#include "testnet/l1/mock.h"
 #include "testnet/virtual/swarm/hunt.h"
 #include "testnet/virtual/virtual.h"
 
@@ -22,6 +23,7 @@ static const struct command {
     {"fault", testnet_fault, "kill, pause, partition, delay, …; clear and list them"},
     {"run", testnet_run, "a scenario of faults and what must come of it"},
     {"report", testnet_report, "compare all nodes' chains, and the blocks' rhythm"},
+    {"mock", testnet_mock, "let a development chain that you have founded settle without proofs"},
     {"door", testnet_door, NULL},
     {"gateway", testnet_gateway, NULL},
     {"filler", testnet_filler, NULL},

@@ -1,6 +1,6 @@
 /* A local network that settles without proofs (docs/adr/0081-mock-proofs.md).  Its contracts are
  * deployed as always; then its own L1 is told to replace the verifier's code by that of
- * l1/calls/mock.h, which `tandem settle` recognizes.  Both functions return an exit code. */
+ * l1/calls/mock.h, which `tandem settle` recognizes.  The functions return an exit code. */
 #pragma once
 
 #include "testnet/network/network.h"
@@ -15,3 +15,6 @@ int testnet_mock_check(const struct testnet *t, const struct node_cli *cli, FILE
 
 /* Replaces the verifier of the deployed chain.  Doing so again changes nothing. */
 int testnet_mock_install(const struct testnet *t, const struct node_cli *cli, FILE *err);
+
+/* `tandem testnet mock`: the same for a development chain that no `up` has made. */
+int testnet_mock(FILE *out, FILE *err, int argc, char **argv);
