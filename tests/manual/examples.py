@@ -9,6 +9,7 @@ from tests.lib.committee import member_home, member_rpc
 from tests.lib.governance import COUNCIL
 from tests.lib.network import FILLER, MEMBER, RELAYER
 from tests.lib.paths import ROOT, WALLETS
+from tests.lib.softhsm import SoftHsm
 from tests.manual.reader import Reader
 from tools.lib import ports
 from tools.lib.abi import ETHER
@@ -144,6 +145,25 @@ class Examples(Reader):
         self.follow("operate/keys.md#Keys and secrets",
                     before={"keys new": lambda: use("first"), "keys import": lambda: use("second")})
         self.assertEqual(self.read("validator.json")["address"], self.read("old.json")["address"])
+
+    @unittest.skipUnless(shutil.which("softhsm2-util") and shutil.which("pkcs11-tool"), "no softhsm2 and opensc")
+    def test_moving_a_token(self):
+        token = SoftHsm(self.folder / "token")
+        token.add_token()
+        self.env["SOFTHSM2_CONF"] = token.folder / "softhsm2.conf"
+        self.enter(" ".join(["tandem", *NEW, "--no-l1"]))
+        home = (f"tandem init --validator --genesis genesis.json --node {'ab' * 32} --signer.password_file {token.pin} "
+                f"--signer.keystore '{token.generate('validator')}' --signer.listen {ports.free_address()}")
+        for line in (home, "tandem genesis add-validator --stake 1ether .tandem/registration.json",
+                     "tandem init --genesis genesis.json", "tandem guard new --never-signed"):
+            self.enter(line)
+        before = self.json("guard", "show")["validator"], self.json("init")["transport"]
+        signer = self.follow("operate/move.md#Move a key in a token",
+                             before={"mkdir": lambda: self.enter("mv .tandem old")})
+        self.assertEqual(signer.says(r"ready .*id=(\w+)")[1], before[1])
+        signer.stop()
+        self.assertEqual(self.json("guard", "show")["validator"], before[0])
+        self.assertEqual(self.spawn("exec tandem signer --home old").wait(), 80)
 
     def test_local_networks(self):
         self.follow("start/local-network.md#Local network")

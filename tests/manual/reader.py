@@ -15,8 +15,8 @@ BASE = 8645
 RESTORE = "set -a -o pipefail; given=$(export -p); . ./.shell; export -n given"
 SAVE = '{ export -p | grep -vxF "$given" || true; declare -f; umask -p; } >.new; mv .new .shell'
 HASH = r"0x[0-9a-f]{64}\b"
-DAEMON = re.compile(r"tandem (start|settle|relay|dev|da serve|fill(?! write)|attest(?! --quote)|testnet logs .*-f"
-                    r"|testnet up(?!.*--detach))\b")
+DAEMON = re.compile(r"tandem (start|signer|settle|relay|dev|da serve|fill(?! write)|attest(?! --quote)"
+                    r"|testnet logs .*-f|testnet up(?!.*--detach))\b")
 # All that is added to the commands, unless they have that flag: no real proofs, and cheap key files.
 QUICKER = {"tandem testnet up": "--prover mock", "tandem genesis new": "--light", "tandem keys new": "--light",
            "tandem keys import": "--light", "tandem init --validator": "--light"}
