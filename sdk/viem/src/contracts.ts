@@ -37,12 +37,15 @@ export const MULTICALL3: Address = "0xcA11bde05977b3631167028862bE2a173976CA11";
 const CREATE2_DEPLOYER: Address = "0x4e59b44847b379578588920cA78FbF26c0B4956C";
 const known = new WeakMap<BridgeClient, Contracts>();
 
-/** Only a node on this machine is believed about where money and secrets go. */
 export const isLoopback = (url = ""): boolean =>
   /^(localhost|127(\.\d+){3}|\[::1\])$/.test(URL.parse(url)?.hostname ?? "");
 
-/** A transport without a URL, such as a wallet's, is taken to read from the chain's. */
-export function hasLocalNode({ transport, chain }: ChainClient): boolean {
+/**
+ * Only a node on this machine, or one that the user has declared `trusted`, is believed about where money and secrets
+ * go. A transport without a URL, such as a wallet's, is taken to read from the chain's.
+ */
+export function hasOwnNode({ transport, chain }: ChainClient): boolean {
+  if (chain.custom?.trusted === true) return true;
   const { url, transports } = transport as { url?: string; transports?: { value?: { url?: string } }[] };
   return (transports?.map(({ value }) => value?.url) ?? [url ?? chain.rpcUrls.default.http[0]]).every(isLoopback);
 }
@@ -53,7 +56,7 @@ export function hasLocalNode({ transport, chain }: ChainClient): boolean {
  */
 export function isTrusted(client: ChainClient): boolean {
   const { custom, sourceId, contracts } = client.chain;
-  return (custom?.trusted ?? (sourceId === undefined && !contracts?.tandem)) === true || hasLocalNode(client);
+  return (custom?.trusted === undefined && sourceId === undefined && !contracts?.tandem) || hasOwnNode(client);
 }
 
 async function find(client: BridgeClient): Promise<Contracts> {
@@ -63,7 +66,7 @@ async function find(client: BridgeClient): Promise<Contracts> {
     } = client,
     // A definition written for the OP Stack calls it `portal`. The copy lacks the getters of withAdvice.
     pinned = contracts?.tandem ?? { ...contracts }.portal;
-  if (!pinned && client.chain.custom?.trusted !== true && !hasLocalNode(client)) {
+  if (!pinned && !hasOwnNode(client)) {
     throw new TandemError(
       "A remote node is not trusted to name the chain's contract on L1. Give it as `contract`, as its founders publish it.",
     );

@@ -21,7 +21,7 @@ import {
   getTransactionReceipt,
   sendRawTransaction,
 } from "viem/actions";
-import { type ChainClient, hasLocalNode } from "./contracts.js";
+import { type ChainClient, hasOwnNode } from "./contracts.js";
 import { type KeyList, encrypt, envelopeBytes, listHash } from "./envelope.js";
 import { TandemError } from "./errors.js";
 import { PATIENCE_MS } from "./follow.js";
@@ -42,7 +42,7 @@ export type EnvelopeKeys = {
 export type EnvelopeOptions = {
   /** Pays for the envelope, in public; by default the client's account. */
   payer?: LocalAccount;
-  /** The `hash` of a trusted node's `getEnvelopeKeys`. Only a node on loopback does without it. */
+  /** The `hash` of a trusted node's `getEnvelopeKeys`. Only a client of such a node does without it. */
   keys?: Hash;
   /** The last block that may include the envelope; by default the node's suggestion. */
   lastHeight?: number;
@@ -101,7 +101,7 @@ export async function encryptTransaction(
   client: ChainClient,
   parameters: { serializedTransaction: Hex } & EnvelopeOptions,
 ): Promise<Hex> {
-  if (!parameters.keys && !hasLocalNode(client)) {
+  if (!parameters.keys && !hasOwnNode(client)) {
     throw new TandemError(
       "A remote node could name keys of its own. Give `keys`, the hash from getEnvelopeKeys of a node that you trust.",
     );

@@ -1,11 +1,11 @@
 // An order of either kind, from a filler's side. The client is the source's.
 import { type Hash, encodeFunctionData } from "viem";
 import { getBlock } from "viem/actions";
-import { type BridgeClient, getDeployed, hasLocalNode } from "./contracts.js";
+import { type BridgeClient, getDeployed, hasOwnNode } from "./contracts.js";
 import { TandemError } from "./errors.js";
 import type { MessageId } from "./messages.js";
 import { DEADLINE_SECONDS_MIN, type OrderStatus } from "./orders.js";
-import { type SendOptions, send } from "./send.js";
+import { type SendOptions, sendFor } from "./send.js";
 import { checkAmount, checkNotToken, checkNotTwin, isToken, l2TokenOf, sendWithAllowance } from "./tokens.js";
 import { getTransferStatus } from "./transfers.js";
 import { getWithdrawalStatus } from "./withdrawals.js";
@@ -27,12 +27,9 @@ export async function getOrderStatus(client: BridgeClient, id: OrderId): Promise
  * is lost if the source's block is never proven, and nothing here checks the health of either chain. The source's
  * node must be on loopback, or `trusted`.
  */
-export async function fillOrder(
-  client: BridgeClient,
-  parameters: OrderId & SendOptions & { trusted?: boolean },
-): Promise<Hash> {
-  if (!(parameters.trusted ?? hasLocalNode(client)))
-    throw new TandemError("A remote node could invent the order. If it is your own, set `trusted`.");
+export async function fillOrder(client: BridgeClient, parameters: OrderId & SendOptions): Promise<Hash> {
+  if (!hasOwnNode(client))
+    throw new TandemError("A remote node could invent the order. If it is your own, connect with `trusted: true`.");
   const { destination } = parameters,
     target = destination ?? client.l1;
   const advance = await getDeployed(client, "advance", client, target),
@@ -51,6 +48,6 @@ export async function fillOrder(
   await checkAmount(target, { token, amount });
   const call = { to: advance.address, data: encodeFunctionData({ ...advance, functionName: "fill", args: [order] }) };
   return isToken(token)
-    ? sendWithAllowance(target, "fill", call, { ...parameters, token, amount })
-    : send(target, "fill", { ...call, value: amount }, parameters);
+    ? sendWithAllowance(target, "fill", call, { token, amount }, { ...parameters, route: client.chain.id })
+    : sendFor(client, target, "fill", { ...call, value: amount }, parameters);
 }

@@ -17,7 +17,7 @@ import { type BridgeClient, type ChainClient, getContracts } from "./contracts.j
 import { TandemError } from "./errors.js";
 import { type RecipientOptions, checkCall, checkExistsThere, checkNotForeign, checkOwned } from "./loss.js";
 import { checkEscape } from "./risks.js";
-import { type Call, type SendOptions, MAX_FEE, accountOf, estimate, isContract, recipientOf, send } from "./send.js";
+import { type Call, type SendOptions, MAX_FEE, accountOf, estimate, isContract, recipientOf, sendFor } from "./send.js";
 import {
   type Asset,
   type TokenOptions,
@@ -91,7 +91,8 @@ async function l2Gas(client: BridgeClient, call: Call, mints: boolean): Promise<
 async function submit(client: BridgeClient, kind: number, gas: bigint, call: Call, options: FeeOptions): Promise<Hash> {
   const { chain } = await getContracts(client),
     { to, value = 0n, data = "0x" } = call;
-  return send(
+  return sendFor(
+    client,
     client.l1,
     kind === Kind.call ? "deposit" : "request",
     {
@@ -129,7 +130,8 @@ export async function prepareTokenDeposit(client: BridgeClient, parameters: FeeO
   const value = await feeBudget(client, await bridgeRequest(client, "DEPOSIT_GAS"), parameters);
   await inTurn(l1, `creation ${id}`, bridge.address, async () => {
     if (recall(l1, `bridge ${id}`) !== undefined || (await hasL2Bridge(client))) return;
-    await send(
+    await sendFor(
+      client,
       l1,
       "bridge creation",
       {
@@ -172,7 +174,8 @@ export async function deposit(client: BridgeClient, parameters: DepositParameter
   }
   const value = await prepareTokenDeposit(client, parameters);
   const data = encodeFunctionData({ ...bridge, functionName: "depositToken", args: [id, token, to, amount] });
-  return sendWithAllowance(l1, "deposit", { to: bridge.address, data, value }, { ...parameters, token });
+  const options = { ...parameters, route: client.chain.id };
+  return sendWithAllowance(l1, "deposit", { to: bridge.address, data, value }, { token, amount }, options);
 }
 
 /** Calls as the L1 client's account on L2, and takes `value` from its balance there. */

@@ -13,7 +13,7 @@ import { type BridgeClient, type Contracts, getContracts, getDeployed } from "./
 import { TandemError, ifUnanswered } from "./errors.js";
 import { type FeeOptions, prepareTokenDeposit } from "./inbox.js";
 import { despiteLag } from "./lag.js";
-import { type SendOptions, estimate, send } from "./send.js";
+import { type SendOptions, estimate, sendFor } from "./send.js";
 import {
   type TokenOptions,
   checkAmount,
@@ -132,7 +132,7 @@ export async function exportToken(client: BridgeClient, parameters: { token: Add
   const args = [BigInt(client.chain.id), token, metadata] as const,
     data = encodeFunctionData({ ...lockbox, functionName: "export", args });
   const value = await prepareTokenDeposit(client, parameters);
-  return send(client.l1, "export", { to: lockbox.address, data, value }, parameters);
+  return sendFor(client, client.l1, "export", { to: lockbox.address, data, value }, parameters);
 }
 
 /** Checked before the approval, which would be for nothing. */
@@ -157,7 +157,7 @@ export async function wrapToken(client: BridgeClient, parameters: WrapParameters
     );
   await checkAmount(client, parameters);
   await checkNotRebasing(client, parameters);
-  return sendWithAllowance(client, "wrap", wrapCall(lockbox, token, amount), parameters);
+  return sendWithAllowance(client, "wrap", wrapCall(lockbox, token, amount), { token, amount }, parameters);
 }
 
 /** Gives back so much of the mirror, and unlocks the token. */
@@ -167,5 +167,5 @@ export async function unwrapToken(client: BridgeClient, parameters: WrapParamete
     { l2 } = await exportedMirror(client, token);
   await checkAmount(client, { token: l2, amount });
   const data = encodeFunctionData({ ...lockbox, functionName: "unwrap", args: [token, amount] });
-  return sendWithAllowance(client, "unwrap", { to: lockbox.address, data }, { ...parameters, token: l2 });
+  return sendWithAllowance(client, "unwrap", { to: lockbox.address, data }, { token: l2, amount }, parameters);
 }

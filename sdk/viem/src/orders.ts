@@ -28,8 +28,11 @@ import { type Asset, isToken } from "./tokens.js";
 
 /** `token` is its address on L1, and `destination` L1's chain id for a withdrawal. */
 export type Order = ContractFunctionArgs<typeof advanceAbi, "payable", "fill">[0];
-/** `open` to fillers, then `filled` or `unfilled`; `settled` once the standard payment has been made. */
-export type OrderStage = "open" | "filled" | "unfilled" | "settled";
+/**
+ * `open` to fillers, then `filled` or `unfilled`; `settled` once the standard payment has been made. It is
+ * `unconfirmed` where only a remote node ties a payment to the transaction that was asked for.
+ */
+export type OrderStage = "open" | "filled" | "unfilled" | "settled" | "unconfirmed";
 export type OrderStatus = Order & {
   id: Hash;
   stage: OrderStage;
@@ -232,4 +235,18 @@ export function forRecipient<Status extends Progress<string> & { order?: OrderSt
 ): Status {
   if (repayment || status.order?.stage !== "filled") return status;
   return { ...status, stage: "filled", secondsLeft: 0, isLowerBound: false, blocked: undefined };
+}
+
+/** The status without those `outcomes`, which rest on a remote node's word. */
+export function asHearsay<Status extends { stage: string; order?: OrderStatus }>(
+  status: Status,
+  outcomes: Status["stage"][],
+): Status {
+  const { stage, order } = status,
+    isPaid = order?.stage === "filled" || order?.stage === "settled";
+  return {
+    ...status,
+    ...(isPaid && { order: { ...order, stage: "unconfirmed" } }),
+    ...(outcomes.includes(stage) && { stage: "unconfirmed", nodeSays: stage }),
+  };
 }

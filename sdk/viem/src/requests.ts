@@ -19,7 +19,7 @@ import { type BridgeClient, getContracts, isTrusted } from "./contracts.js";
 import { NotInBlockError, TandemError } from "./errors.js";
 import { type Progress, proofOf, secondsToFinality } from "./messages.js";
 import { rpc } from "./rpc.js";
-import { type WaitOptions, poll, send } from "./send.js";
+import { type WaitOptions, poll, sendFor } from "./send.js";
 import { type Asset, checkNotToken, checkNotTwin } from "./tokens.js";
 import { onceShown } from "./writes.js";
 import { type ClaimOptions, type ClaimStatus, checkRecipientOnL1, claimStatus } from "./withdrawals.js";
@@ -131,5 +131,5 @@ export async function refundDeposit(client: BridgeClient, parameters: RequestId 
   const data = redirectTo
     ? encodeFunctionData({ ...bridge, functionName: "claimFailedTo", args: [proofOf(refund), entry, redirectTo] })
     : encodeFunctionData({ ...bridge, functionName: "claimFailed", args: [proofOf(refund), entry] });
-  return send(client.l1, "refund", { to: bridge.address, data }, parameters);
+  return sendFor(client, client.l1, "refund", { to: bridge.address, data }, parameters);
 }

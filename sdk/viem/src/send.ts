@@ -17,7 +17,7 @@ import { estimateGas, getCode, getTransactionCount, sendTransaction } from "viem
 import { type ChainClient, isTrusted } from "./contracts.js";
 import { NotInBlockError, TandemError, decodeRevert } from "./errors.js";
 import { followTransaction } from "./follow.js";
-import { type Noting, isShown, once, unreported } from "./unreported.js";
+import { type Noting, type Routed, isShown, once, unreported } from "./unreported.js";
 import { afterOwnWrites, inTurn, lagOf, recall, remember, sleep } from "./writes.js";
 
 export type Call = { to: Address; data?: Hex; value?: bigint };
@@ -211,10 +211,21 @@ export async function sendNow(
 }
 
 /** Returns the hash under which it has succeeded. A browser wallet orders its transactions itself. */
-export function send(client: ChainClient, name: StepName, call: Call, options: SendOptions): Promise<Hash> {
+export function send(client: ChainClient, name: StepName, call: Call, options: SendOptions & Routed): Promise<Hash> {
   const { type, address } = accountOf(client),
     work = () => once(client, address, name, options, (options) => sendNow(client, name, call, options));
   return type === "local" ? inTurn(client, "sender", address, work) : work();
+}
+
+/** Sends on `target` what concerns the client's chain. */
+export function sendFor(
+  client: ChainClient,
+  target: ChainClient,
+  name: StepName,
+  call: Call,
+  options: SendOptions,
+): Promise<Hash> {
+  return send(target, name, call, { ...options, route: client.chain.id });
 }
 
 /**

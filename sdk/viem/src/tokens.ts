@@ -14,7 +14,7 @@ import { type BridgeClient, type ChainClient, getContracts } from "./contracts.j
 import { RiskError, TandemError, ifUnanswered } from "./errors.js";
 import { type Call, OSAKA_SLOT_GAS, type SendOptions, type StepName, accountOf, sendNow } from "./send.js";
 import { twinOf } from "./twins.js";
-import { once } from "./unreported.js";
+import { type Routed, once } from "./unreported.js";
 import { afterOwnWrites, inTurn, recall, remember } from "./writes.js";
 
 /** Anybody can give a token any name: show its address too. */
@@ -136,10 +136,10 @@ export function sendWithAllowance(
   client: ChainClient,
   name: StepName,
   call: Call | { to: Address; data: () => Promise<Hex> },
-  parameters: { token: Address; amount: bigint } & SendOptions,
+  { token, amount }: { token: Address; amount: bigint },
+  parameters: SendOptions & Routed,
 ): Promise<Hash> {
-  const { token, amount } = parameters,
-    owner = accountOf(client).address,
+  const owner = accountOf(client).address,
     fact = `allowance ${token} ${owner} ${call.to}`;
   const approval = (value: bigint) => ({
     to: token,

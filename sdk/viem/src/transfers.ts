@@ -32,6 +32,7 @@ import {
   type Order,
   type OrderStatus,
   type RepaymentOptions,
+  asHearsay,
   forRecipient,
   messageOf,
   ownsFill,
@@ -40,7 +41,7 @@ import {
 } from "./orders.js";
 import { checkEscape } from "./risks.js";
 import { rpc } from "./rpc.js";
-import { type SendOptions, type WaitOptions, poll, recipientOf, send } from "./send.js";
+import { type SendOptions, type WaitOptions, poll, recipientOf, sendFor } from "./send.js";
 import { type Asset, checkAmount, checkNotToken, checkNotTwin, isToken, l2TokenOf } from "./tokens.js";
 import type { ClaimOptions } from "./withdrawals.js";
 import { onceShown } from "./writes.js";
@@ -100,7 +101,8 @@ export async function transferToChain(client: BridgeClient, parameters: Transfer
     functionName: "send",
     args: [id, token, order ? advance.address : to, amount, order ? messageOf(order) : message, deadline],
   });
-  return send(client, "transfer", { to: l2Bridge.address, data, value: isToken(token) ? 0n : amount }, parameters);
+  const call = { to: l2Bridge.address, data, value: isToken(token) ? 0n : amount };
+  return sendFor(destination, client, "transfer", call, parameters);
 }
 
 function readTransfer(client: BridgeClient, id: MessageId) {
@@ -212,9 +214,7 @@ const OUTCOMES: TransferStatus["stage"][] = ["filled", "delivered", "returned"];
 
 export async function getTransferStatus(client: BridgeClient, id: TransferId): Promise<TransferStatus> {
   const status = await shownStatus(client, id);
-  return OUTCOMES.includes(status.stage) && !(isTrusted(client) && isTrusted(id.destination))
-    ? { ...status, stage: "unconfirmed", nodeSays: status.stage }
-    : status;
+  return isTrusted(client) && isTrusted(id.destination) ? status : asHearsay(status, OUTCOMES);
 }
 
 /** Until it is filled, delivered or returned, or at one of the stages in `until`. */
@@ -233,7 +233,8 @@ export function waitForTransfer(
 export async function relayTransfer(client: BridgeClient, parameters: TransferId & FeeOptions): Promise<Hash> {
   const { bridge } = await getContracts(client),
     proof = proofOf(await getTransferStatus(client, { ...parameters, repayment: true }));
-  return send(
+  return sendFor(
+    client,
     client.l1,
     "relay",
     {
@@ -258,7 +259,7 @@ export async function deliverTransfer(client: BridgeClient, parameters: Transfer
   const data = redirectTo
     ? encodeFunctionData({ ...l2Bridge, functionName: "deliverTo", args: [proof, redirectTo] })
     : encodeFunctionData({ ...l2Bridge, functionName: "deliver", args: [proof] });
-  return send(destination, "delivery", { to: l2Bridge.address, data }, parameters);
+  return sendFor(client, destination, "delivery", { to: l2Bridge.address, data }, parameters);
 }
 
 /** For an `expired` transfer. Returns the hash on the destination, which names a new transfer to the sender. */
@@ -266,5 +267,5 @@ export async function returnTransfer(client: BridgeClient, parameters: TransferI
   const { l2Bridge } = await getContracts(client),
     proof = proofOf(await getTransferStatus(client, { ...parameters, repayment: true }));
   const data = encodeFunctionData({ ...l2Bridge, functionName: "sendBack", args: [proof] });
-  return send(parameters.destination, "return", { to: l2Bridge.address, data }, parameters);
+  return sendFor(client, parameters.destination, "return", { to: l2Bridge.address, data }, parameters);
 }

@@ -1,5 +1,5 @@
 // A caller that has got an error in place of a hash will try again, although the payment may have been made.
-import { type Address, type Hash, TransactionNotFoundError } from "viem";
+import { type Address, type Hash, TransactionNotFoundError, zeroAddress } from "viem";
 import { getTransaction, getTransactionCount } from "viem/actions";
 import type { ChainClient } from "./contracts.js";
 import { AlreadySentError } from "./errors.js";
@@ -17,11 +17,14 @@ export const unreported = new Map<Hash, Sent & { payment: string; until: number 
 /** Fees, deadlines and salts are left out, since a retry has new ones. */
 const TERMS = ["token", "amount", "to", "value", "data", "message", "serializedTransaction", "hash", "batch", "index"];
 
-function paymentOf(client: ChainClient, account: Address, name: StepName, parameters: object): string {
-  const given = parameters as Record<string, string | bigint | undefined> & { destination?: ChainClient };
-  return [client.chain.id, given.destination?.chain.id, account, name, ...TERMS.map((term) => given[term])]
-    .join()
-    .toLowerCase();
+/** Tells payments apart that have one chain, step and parameters: the other chain that they concern, or a direction. */
+export type Routed = { route?: number | string };
+
+/** `parameters` are the action's as its caller gave them, so that they are the same whichever way it takes. */
+function paymentOf(client: ChainClient, account: Address, name: StepName, parameters: Routed): string {
+  const { token = zeroAddress, to = account } = parameters as { token?: Address; to?: Address },
+    given = { ...parameters, token, to } as Record<string, unknown>;
+  return [client.chain.id, parameters.route, account, name, ...TERMS.map((term) => given[term])].join().toLowerCase();
 }
 
 export function isShown(client: ChainClient, hash: Hash): Promise<boolean> {
@@ -35,7 +38,7 @@ export function isShown(client: ChainClient, hash: Hash): Promise<boolean> {
 }
 
 /** Runs `work`, unless an earlier call has sent that step with these parameters, and has thrown. */
-export async function once<Options extends SendOptions>(
+export async function once<Options extends SendOptions & Routed>(
   client: ChainClient,
   account: Address,
   name: StepName,

@@ -62,9 +62,10 @@ export async function moveOffChain(client: ChainClient, parameters: Asset & Send
       if (!(await getCode(client, { address }))) throw failure;
     });
   });
-  if (!isToken(token)) return send(client, "move", { to: address, value: amount }, parameters);
+  const options = { ...parameters, route: "off" };
+  if (!isToken(token)) return send(client, "move", { to: address, value: amount }, options);
   const data = encodeFunctionData({ abi: twinAbi, args: [accountOf(client).address, amount] });
-  return sendWithAllowance(client, "move", { to: address, data }, { ...parameters, token });
+  return sendWithAllowance(client, "move", { to: address, data }, { token, amount }, options);
 }
 
 /** From the twin back to savings. */
@@ -73,5 +74,5 @@ export async function moveOnChain(client: ChainClient, parameters: Asset & SendO
     { address } = await openTwin(client, token);
   await checkAmount(client, { token: address, amount });
   const data = encodeFunctionData({ abi: erc20Abi, functionName: "transfer", args: [address, amount] });
-  return send(client, "move", { to: address, data }, parameters);
+  return send(client, "move", { to: address, data }, { ...parameters, route: "on" });
 }

@@ -10,7 +10,7 @@ import {
 } from "viem";
 import { getBlockNumber, getGasPrice, readContract } from "viem/actions";
 import { systemBridgeAbi } from "./abi.js";
-import { type BridgeClient, SYSTEM_BRIDGE, getContracts, getDeployed } from "./contracts.js";
+import { type BridgeClient, SYSTEM_BRIDGE, getContracts, getDeployed, isTrusted } from "./contracts.js";
 import { NotInBlockError, TandemError } from "./errors.js";
 import { type RequestOptions, forceCall } from "./inbox.js";
 import { despiteLag } from "./lag.js";
@@ -28,6 +28,7 @@ import {
   type FastOptions,
   type OrderStatus,
   type RepaymentOptions,
+  asHearsay,
   forRecipient,
   prepareOrder,
   readOrder,
@@ -41,6 +42,7 @@ import {
   poll,
   recipientOf,
   send,
+  sendFor,
   slotSurcharge,
 } from "./send.js";
 import {
@@ -63,8 +65,13 @@ export type ClaimStatus = MessageStatus<"claimable" | "claimed">;
  * A fast one has an `order`; `to` is its recipient, and `amount` what that is sure to get. It is not `claimed` while
  * the money lies in its escrow.
  */
-export type WithdrawalStatus = MessageStatus<"filled" | "claimable" | "claimed"> &
-  Required<Asset> & { to: Address; order?: OrderStatus };
+export type WithdrawalStatus = MessageStatus<"filled" | "claimable" | "claimed" | "unconfirmed"> &
+  Required<Asset> & {
+    to: Address;
+    order?: OrderStatus;
+    /** With the stage `unconfirmed`: a payment that L1 shows, and that only a remote node says is this one. */
+    nodeSays?: "filled" | "claimed";
+  };
 /** Anybody may claim. Only the recipient may redirect the money with `redirectTo`. */
 export type ClaimOptions = SendOptions & { redirectTo?: Address };
 /** With `redirectTo`, `limit` is the most to take out of the escrow, for a token that cannot move all at once. */
@@ -139,7 +146,7 @@ export async function withdraw(client: BridgeClient, parameters: WithdrawParamet
     completeOrder = await prepareOrder(client, client.l1, { ...parameters, to, fast }),
     data = async () => encodeFunctionData({ ...advance, functionName: "withdraw", args: [await completeOrder()] });
   return isToken(token)
-    ? sendWithAllowance(client, "withdrawal", { to: advance.address, data }, { ...parameters, token })
+    ? sendWithAllowance(client, "withdrawal", { to: advance.address, data }, { token, amount }, parameters)
     : send(client, "withdrawal", { to: advance.address, data: await data(), value: amount }, parameters);
 }
 
@@ -220,7 +227,7 @@ function checkPayload({ proof, token, to, amount }: WithdrawalStatus): void {
     throw new TandemError("The node describes another payment than the withdrawal's proof makes. Use another node.");
 }
 
-export async function getWithdrawalStatus(client: BridgeClient, id: WithdrawalId): Promise<WithdrawalStatus> {
+async function shownStatus(client: BridgeClient, id: WithdrawalId): Promise<WithdrawalStatus> {
   const message = await onceShown(client, hashOf(id), async () => {
     const found = await rpc(client, "tandem_getWithdrawal", ...paramsOf(id));
     if (found && "amount" in found) return found;
@@ -231,7 +238,18 @@ export async function getWithdrawalStatus(client: BridgeClient, id: WithdrawalId
     status = { ...(await claimStatus(client, message, token)), token, amount: BigInt(message.amount), to: message.to };
   checkPayload(status);
   if (!message.order) return status;
-  return forRecipient(await withOrder(client, status, await readOrder(client, client.l1, message.order)), id);
+  const order = await readOrder(client, client.l1, message.order);
+  // Anybody can fill an order of their own invention, in a token without worth.
+  if (!isAddressEqual(order.token, token) || order.source !== BigInt(client.chain.id))
+    throw new TandemError("The node shows an order that is not this withdrawal's. Use another node.");
+  return forRecipient(await withOrder(client, status, order), id);
+}
+
+/** L1 knows no hashes of L2, and a fill names no withdrawal. So a node could show an older payment for this one. */
+export async function getWithdrawalStatus(client: BridgeClient, id: WithdrawalId): Promise<WithdrawalStatus> {
+  const status = await shownStatus(client, id);
+  if (isTrusted(client) || (status.stage === "claimed" && !hashOf(id))) return status;
+  return asHearsay(status, ["filled", "claimed"]);
 }
 
 /** Until it is filled, claimable or claimed. */
@@ -243,6 +261,7 @@ export function waitForWithdrawal(
     "filled",
     "claimable",
     "claimed",
+    "unconfirmed",
   ]);
 }
 
@@ -262,25 +281,25 @@ async function payOut(client: BridgeClient, status: WithdrawalStatus, options: C
           args: [order, proof, redirectTo, limit ?? maxUint256],
         })
       : encodeFunctionData({ ...advance, functionName: "collect", args: [order, proof] });
-    return send(client.l1, "claim", { to: advance.address, data }, options);
+    return sendFor(client, client.l1, "claim", { to: advance.address, data }, options);
   }
   const { bridge } = await getContracts(client);
   const data = redirectTo
     ? encodeFunctionData({ ...bridge, functionName: "withdrawTo", args: [proof, redirectTo] })
     : encodeFunctionData({ ...bridge, functionName: "withdraw", args: [proof] });
-  return send(client.l1, "claim", { to: bridge.address, data }, options);
+  return sendFor(client, client.l1, "claim", { to: bridge.address, data }, options);
 }
 
 /** A fast withdrawal is collected, as by `collectOrder`. */
 export async function claimWithdrawal(client: BridgeClient, parameters: MessageId & ClaimOptions): Promise<Hash> {
-  return payOut(client, await getWithdrawalStatus(client, parameters), parameters);
+  return payOut(client, await shownStatus(client, parameters), parameters);
 }
 
 /** Pays a fast withdrawal to its filler, or without one to its recipient. Only whoever is due may redirect it. */
 export async function collectOrder(client: BridgeClient, parameters: MessageId & CollectOptions): Promise<Hash> {
   if (parameters.limit !== undefined && !parameters.redirectTo)
     throw new TandemError("A limit needs redirectTo, which can be your own address.");
-  const status = await getWithdrawalStatus(client, parameters);
+  const status = await shownStatus(client, parameters);
   if (!status.order) throw new TandemError("That is a standard withdrawal, not an order. Use claimWithdrawal.");
   return payOut(client, status, parameters);
 }

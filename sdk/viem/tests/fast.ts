@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
+  AlreadySentError,
   type ChainClient,
   type Step,
   type Timeline,
@@ -154,6 +155,8 @@ const remote = { rpc: RPC.replace("127.0.0.1", "0.0.0.0"), l1Rpc: L1, account: c
 await assert.rejects(unpinned.deposit({ amount }), /not trusted to name/);
 assert.equal((await pinned.getContracts()).bridge.address, bridge.address);
 await assert.rejects(pinned.encryptTransaction({ serializedTransaction: "0x" }), /keys of its own/);
+const declared = await connect({ ...remote, trusted: true });
+await assert.rejects(declared.encryptTransaction({ serializedTransaction: "0x" }), (e) => !/keys of its own/.test(`${e}`));
 const replayable = await client.account.signTransaction({ type: "legacy", to: barred, gas: 21_000n, gasPrice: 1n });
 await assert.rejects(client.forceTransaction({ serializedTransaction: replayable }), /no signed transaction/);
 await assert.rejects(client.transferToChain({ destination, amount, fast, message: "0x01" }), /has no message/);
@@ -206,11 +209,12 @@ console.log("refusals");
 // ---- filled orders, in ether at an offer's fee and in a token
 const to = someone(),
   filled = [],
-  remoteFiller = createWalletClient({
-    account: filler.account,
-    chain: { ...filler.chain, rpcUrls: { default: { http: ["https://node.test"] } } },
-    transport: custom(filler),
-  }).extend(tandemActions({ l1: filler.l1 }));
+  remoteFiller = (trusted: boolean) =>
+    createWalletClient({
+      account: filler.account,
+      chain: { ...filler.chain, rpcUrls: { default: { http: ["https://node.test"] } }, custom: { trusted } },
+      transport: custom(filler),
+    }).extend(tandemActions({ l1: filler.l1 }));
 for (const [asset, assetOnL2, price] of [
   [undefined, undefined, offer],
   [token, l2, fast],
@@ -222,10 +226,10 @@ for (const [asset, assetOnL2, price] of [
     const { stage, arrives } = await client.getOrderStatus(id);
     assert.deepEqual([stage, arrives], ["open", amount - price.fee]);
   }
-  await assert.rejects(remoteFiller.fillOrder(withdrawal), /could invent the order/);
+  await assert.rejects(remoteFiller(false).fillOrder(withdrawal), /could invent the order/);
   const fills = [
     await filler.fillOrder({ ...transfer, destination: fillerThere }),
-    await remoteFiller.fillOrder({ ...withdrawal, trusted: true }),
+    await remoteFiller(true).fillOrder(withdrawal),
   ];
   await assert.rejects(filler.fillOrder(withdrawal), { revert: "OrderUsed" });
   await has(destination, to, amount - price.fee, assetOnL2);
@@ -237,6 +241,15 @@ for (const [asset, assetOnL2, price] of [
     );
     assert.deepEqual([status.amount, status.order?.amount], [amount - price.fee, amount]);
   }
+  const far = remoteFiller(false);
+  for (const { stage, nodeSays, order } of [await far.waitForTransfer(transfer), await far.waitForWithdrawal(withdrawal)])
+    assert.deepEqual([stage, nodeSays, order?.stage], ["unconfirmed", "filled", "unconfirmed"]);
+  const forger = altered(client, "tandem_getWithdrawal", (shown: { order: object }) => ({
+    ...shown,
+    order: { ...shown.order, token: ownOnL1 },
+  }));
+  await assert.rejects(forger.getWithdrawalStatus(withdrawal), /not this withdrawal's/);
+  assert.equal((await remoteFiller(true).getOrderStatus(transfer)).stage, "filled");
   filled.push({ asset, assetOnL2, transfer, withdrawal, fills, net: amount - price.fee });
 }
 for (const type of ["transfer", "withdrawal"] as const) {
@@ -247,6 +260,27 @@ for (const type of ["transfer", "withdrawal"] as const) {
     filled.map((one) => ({ hash: one[type].hash, index: 0 })),
   );
 }
+
+// ---- a retry that takes the other way is the same payment
+const retry = { token, amount: 1n, to: someone() };
+let isSilent = false;
+const unanswered = createWalletClient({
+  account: client.account,
+  chain: client.chain,
+  transport: custom(
+    {
+      async request(call) {
+        if (isSilent) throw new Error("no answer");
+        const result = await client.request(call);
+        if ((isSilent = call.method === "eth_sendRawTransaction")) throw new Error("no answer");
+        return result;
+      },
+    },
+    { retryCount: 0 },
+  ),
+}).extend(tandemActions({ l1 }));
+await assert.rejects(unanswered.withdraw(retry), /no answer/);
+await assert.rejects(client.withdraw({ ...retry, fast: { fee: 0n } }), AlreadySentError);
 
 // ---- orders that nobody fills
 const patient = someone(),

@@ -20,6 +20,7 @@ import {
   keccak256,
   toFunctionSelector,
   toHex,
+  zeroAddress,
 } from "viem";
 import { generatePrivateKey, privateKeyToAccount } from "viem/accounts";
 
@@ -246,6 +247,26 @@ async function doubtsARemoteNode() {
   await assert.rejects(dear.withdraw({ amount: 8n }), /raise `maxFee`/);
 }
 
+/** A client whose transactions reach the node, which then falls silent. */
+function unanswered() {
+  let silent;
+  return behind(async (call) => {
+    if (silent) throw new Error("no answer");
+    if (call.method !== "eth_sendRawTransaction") return undefined;
+    silent = await client.request(call);
+    throw new Error("no answer");
+  }).extend(tandemActions({ l1 }));
+}
+
+async function tellsARetryFromAnotherPayment() {
+  await client.moveOffChain({ amount: 2n });
+  await assert.rejects(unanswered().moveOnChain({ amount: 1n }), /no answer/);
+  const { hash } = await client.moveOnChain({ amount: 1n, token: zeroAddress }).catch((error) => error);
+  await followTransaction(client, { hash });
+  await client.moveOffChain({ amount: 1n });
+  await client.moveOnChain({ amount: 2n });
+}
+
 async function checksADepositWithGas() {
   const codeless = behind(({ method }) => (method === "eth_getCode" ? "0x" : undefined)).extend(tandemActions({ l1 })),
     deposit = { amount: 1n, gas: 100_000n };
@@ -287,6 +308,7 @@ if (own) {
   await paysOnceAfterAReplacement();
   await paysAfterARefusal();
   await doubtsARemoteNode();
+  await tellsARetryFromAnotherPayment();
   await checksADepositWithGas();
   await refusesAnotherTokensTwin();
   await refusesATokenThatRebases();
