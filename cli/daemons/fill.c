@@ -143,12 +143,22 @@ int node_fill_cli_run(FILE *out, FILE *err, int argc, char **argv)
                                        .words_max = MULTICHAIN_CHAINS_MAX};
     struct node_cli cli;
     int code = node_cli_parse(&cli, &spec, out, err, argc, argv);
-    if (code == NODE_EXIT_OK && !cli.help)
+    if (code != NODE_EXIT_OK || cli.help)
+        return code;
+    const bool lists = strcmp(cli.words[0], "list") == 0;
+    const bool is_daemon = !lists && strcmp(cli.words[0], "write-off") != 0;
+    for (size_t i = 0; i < spec.flag_count && !is_daemon; i++)
+        if (flags[i].value != NULL ? *flags[i].value != NULL : *flags[i].seen)
+            code = node_cli_fail(&cli, err, NODE_EXIT_USAGE, "%s takes no %s", cli.words[0],
+                                 flags[i].name);
+    if (is_daemon && cli.json)
+        code = node_cli_fail(&cli, err, NODE_EXIT_USAGE, "the daemon has no result in JSON");
+    if (code == NODE_EXIT_OK)
         code = node_cli_load(&cli, err);
-    if (code == NODE_EXIT_OK && !cli.help)
-        code = strcmp(cli.words[0], "list") == 0        ? list_fills(&cli, out, err)
-               : strcmp(cli.words[0], "write-off") == 0 ? write_off(&cli, out, err)
-                                                        : node_filler_run(&o, &cli, err);
+    if (code == NODE_EXIT_OK)
+        code = is_daemon ? node_filler_run(&o, &cli, err)
+               : lists   ? list_fills(&cli, out, err)
+                         : write_off(&cli, out, err);
     node_cli_free(&cli);
     return code;
 }

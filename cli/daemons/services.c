@@ -51,7 +51,9 @@ int node_attest_run(FILE *out, FILE *err, int argc, char **argv)
     int code = node_cli_parse(&cli, &spec, out, err, argc, argv);
     if (code != NODE_EXIT_OK || cli.help)
         return code;
-    code = node_cli_load(&cli, err);
+    code = cli.json && f.quote == NULL
+               ? node_cli_fail(&cli, err, NODE_EXIT_USAGE, "the daemon has no result in JSON")
+               : node_cli_load(&cli, err);
     if (code == NODE_EXIT_OK)
         code = node_attest_daemon(&cli, out, err, &f);
     node_cli_free(&cli);

@@ -318,6 +318,12 @@ static bool claim(struct rewards *r, const struct td_addr *to, uint64_t proofs)
         if (!session_send(s, &step) || !read_claimed(r, &amount, &step.tx))
             return false;
         session_say(s, "paid %s to %s", session_ether_print(text, &amount), address);
+        if (started) {
+            session_put_hash(s->result, "resumed", &step.tx);
+            node_cli_warn(s->cli, s->err,
+                          "nothing new is claimed: that is the claim of an earlier run, which has "
+                          "not reported it\nRun this again for what has been earned since");
+        }
     } else {
         session_say(s, "nothing is owed to this account");
     }

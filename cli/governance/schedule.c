@@ -501,6 +501,26 @@ bool gov_schedule(struct l1_session *s)
            gov_schedule_operation(s, &op);
 }
 
+/* An interrupted run's call may have been undone since.  An appointment can be read; the contract
+ * refuses to repeat the other calls while they hold. */
+static bool still_holds(struct l1_session *s, const struct call *call, bool *holds)
+{
+    const bool admits = strcmp(s->cli->words[0], "admit") == 0;
+    struct td_addr validator;
+    struct td_wei weight;
+    uint64_t asked = 0;
+    *holds = false;
+    if (!admits && strcmp(s->cli->words[0], "appoint") != 0)
+        return true;
+    if (!session_address_option(s, "VALIDATOR", s->cli->words[1], &validator) ||
+        (!admits && !number(s, 2, &asked)) ||
+        !session_call(s, s->l1, &call->target, abi_registry_appointed(validator, &weight)))
+        return false;
+    const struct td_wei wanted = td_wei_of_u64(asked);
+    *holds = admits ? !td_wei_is_zero(&weight) : td_wei_cmp(&weight, &wanted) == 0;
+    return true;
+}
+
 bool gov_gatekeeper(struct l1_session *s)
 {
     const struct node_cli *cli = s->cli;
@@ -514,10 +534,25 @@ bool gov_gatekeeper(struct l1_session *s)
     if (!read_call(s, &call))
         return false;
     step.call = (struct l1_call){.to = call.target, .data = td_bytes_of(call.data, call.w.len)};
+    bool started;
     if (!session_begin(s, "gov gatekeeper %s %s %s", name, cli->words[1],
                        cli->word_count > 2 ? cli->words[2] : "") ||
-        !session_send(s, &step))
+        !session_started(s, &step, &started) || !session_send(s, &step))
         return false;
+    for (uint32_t runs = 2; started; runs++) {
+        char next_name[40];
+        struct session_step next = {.name = next_name, .call = step.call};
+        bool holds;
+        snprintf(next_name, sizeof next_name, "%s, time %" PRIu32, name, runs);
+        if (!still_holds(s, &call, &holds) ||
+            (!holds && (!session_started(s, &next, &started) || !session_try(s, &next))))
+            return false;
+        if (holds || next.refused) {
+            session_put_hash(s->result, "resumed", &step.tx);
+            break;
+        }
+        step.tx = next.tx;
+    }
     session_end(s);
     session_put_hash(s->result, "l1Transaction", &step.tx);
     return true;

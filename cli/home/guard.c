@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
@@ -265,6 +266,19 @@ static void print_export(const struct context *c, FILE *out, const struct store_
     fputs("}}\n", out);
 }
 
+/* The export has no place for a halt, and the next home would start without it. */
+static int refuse_if_halted(const struct context *c, FILE *err)
+{
+    char mark[sizeof c->path + sizeof ".halt"];
+    snprintf(mark, sizeof mark, "%s.halt", c->path);
+    return access(mark, F_OK) != 0
+               ? NODE_EXIT_OK
+               : node_cli_fail(&c->cli, err, NODE_EXIT_SAFETY_HALT,
+                               "this node has halted for safety, and %s says why\nSettle that "
+                               "first: see docs/operate/troubleshooting.md, \"Safety halt\"",
+                               mark);
+}
+
 static int run_export(FILE *out, FILE *err, int argc, char **argv)
 {
     const char *key = NULL;
@@ -286,6 +300,8 @@ static int run_export(FILE *out, FILE *err, int argc, char **argv)
         code = open_guard(&c, err, &store);
         if (code == NODE_EXIT_OK)
             code = record_of(&c, err, store, &g);
+        if (code == NODE_EXIT_OK)
+            code = refuse_if_halted(&c, err);
         if (code == NODE_EXIT_OK)
             code = set_retired(&c, err, true);
         if (code == NODE_EXIT_OK)

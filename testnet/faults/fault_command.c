@@ -41,6 +41,7 @@ static const char USAGE[] =
     "  rpc flood|slowloris|oversize n0 --for 10s\n" TESTNET_SERVICE_FAULTS
     "  clear ID|--all                  undo; a node that was taken away starts again\n"
     "  list [--json]\n\n"
+    "With --json a new fault is printed as `list` prints it.\n"
     "kill, stop, pause, power, io and busy also take a service: " TESTNET_SERVICE_WORDS ".\n"
     "All but these six, byz and rpc need a network that was started with `up --faults`.\n"
     "Links carry encrypted streams, so bytes are never dropped: a lost segment stalls its "
@@ -200,6 +201,13 @@ static int parse_service_fault(struct fault_command *c, struct testnet_fault *f)
                                                               : wrong(c, "no such fault");
 }
 
+static void print_json(const struct fault_command *c, const struct testnet_fault *f)
+{
+    fprintf(c->out, "{\"id\":%" PRIu32 ",\"fault\":\"", f->id);
+    testnet_fault_print(f, c->out);
+    fputs("\"}", c->out);
+}
+
 static int begin(struct fault_command *c, enum testnet_fault_kind kind)
 {
     struct testnet_fault f = {.kind = kind};
@@ -219,6 +227,11 @@ static int begin(struct fault_command *c, enum testnet_fault_kind kind)
         code = testnet_fault_begin(&c->net, &f, &c->cli, c->err, false);
     if (code != NODE_EXIT_OK)
         return code;
+    if (c->cli.json) {
+        print_json(c, &f);
+        fputc('\n', c->out);
+        return NODE_EXIT_OK;
+    }
     fprintf(c->out, "fault %" PRIu32 ": ", f.id);
     testnet_fault_print(&f, c->out);
     fprintf(c->out, "\nUndo: tandem testnet fault clear %" PRIu32 " --dir %s\n", f.id, c->net.dir);
@@ -283,10 +296,14 @@ static int show(struct fault_command *c)
                              c->net.dir);
     fputs(c->cli.json ? "[" : "", c->out);
     for (uint32_t i = 0; i < list.count; i++) {
-        fprintf(c->out, c->cli.json ? "%s{\"id\":%" PRIu32 ",\"fault\":\"" : "%s%4" PRIu32 "  ",
-                c->cli.json && i > 0 ? "," : "", list.list[i].id);
+        if (c->cli.json) {
+            fputs(i > 0 ? "," : "", c->out);
+            print_json(c, &list.list[i]);
+            continue;
+        }
+        fprintf(c->out, "%4" PRIu32 "  ", list.list[i].id);
         testnet_fault_print(&list.list[i], c->out);
-        fputs(c->cli.json ? "\"}" : "\n", c->out);
+        fputc('\n', c->out);
     }
     fputs(c->cli.json ? "]\n" : list.count == 0 ? "no fault is active\n" : "", c->out);
     return NODE_EXIT_OK;
@@ -295,6 +312,9 @@ static int show(struct fault_command *c)
 static int run(struct fault_command *c)
 {
     const char *word = c->cli.words[0];
+    if (c->cli.json &&
+        (strcmp(word, "restart") == 0 || strcmp(word, "rpc") == 0 || strcmp(word, "clear") == 0))
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "%s has no result in JSON", word);
     int code = testnet_find(&c->net, &c->cli, c->err, c->dir);
     if (code != NODE_EXIT_OK)
         return code;

@@ -255,6 +255,9 @@ class Guard(Case):
     def test_an_exported_guard_signs_nothing_until_an_import(self) -> None:
         ops = self.found_alone()
         self.start("v", ops).stop()
+        self.write("v/guard.db.halt", "T1004 conflicting certificates")
+        self.assertEqual(self.assertExit(80, "guard", "export", "--home", "v", says="halted for safety").stdout, "")
+        (self.folder / "v/guard.db.halt").unlink()
         self.write("guard.json", self.assertExit(0, "guard", "export", "--home", "v").stdout)
         self.assertExit(1, "doctor", "--home", "v", says="has been exported")
         self.assertExit(80, "start", "--home", "v", says="has been exported")
@@ -297,8 +300,9 @@ class Typed(Case):
             self.assertExit(64, *words, flag, first, flag, second, says=f"{flag} is given twice")
         self.assertExit(0, "config", "show", "--log.level=warn", "--log.level=error", *[f"--l1.endpoints={first}"] * 2)
         for words in ("config show", "config check", "db check", "snapshot make file", "guard new", "guard import -",
-                      "l1 account", "prover list", "testnet down"):
+                      "l1 account", "prover list", "testnet down", "testnet fault clear 1", "attest", f"fill {first}"):
             self.assertExit(64, *words.split(), "--json", says="no result in JSON")
+        self.assertExit(64, "fill", "list", "--l1", first, says="list takes no --l1")
         self.assertExit(64, "l1", "account", "--sender-password-file", "password", says="needs --sender")
 
 

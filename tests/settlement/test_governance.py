@@ -57,6 +57,14 @@ class Case(unittest.TestCase):
     def refused(self, why, *words, sender=None, code=REFUSED):
         self.assertIn(why, self.text(*words, sender=sender, code=code).stderr)
 
+    def interrupt(self, *words, sender):
+        """The command is killed, and its transaction gets into a block."""
+        self.l1("evm_setAutomine", False)
+        with Process(*self.command(words, sender)) as first:
+            first.until("its transaction", lambda: self.l1("txpool_status")["pending"] != "0x0")
+        self.l1("evm_mine")
+        self.l1("evm_setAutomine", True)
+
     def wallet_signatures(self, members):
         typed = json.loads(self.file.read_text())
         del typed["signatures"]
@@ -354,6 +362,24 @@ class Gov(Case):
         self.tandem("gov", "execute", self.pending()[0]["id"], sender=STRANGER)
         self.assertEqual((self.d.read("Registry", "active"), self.d.read("Chain", "currentEra")[1]), ([1, 2], 1))
 
+    def test_a_gatekeepers_interrupted_call_counts_only_while_it_holds(self):
+        keeper, key = 9, self.d.accounts[8]
+        self.tandem("gov", "schedule", "set-gatekeeper", self.d.accounts[keeper], sender=PROPOSER)
+        self.l1.pass_time(DELAY_S)
+        self.tandem("gov", "execute", self.pending()[0]["id"], sender=STRANGER)
+
+        def outcome(*words):
+            nonce = int(self.l1("eth_getTransactionCount", self.d.accounts[keeper], "latest"), 16)
+            resumed = "resumed" in self.tandem("gov", "gatekeeper", *words, sender=keeper)
+            return resumed, int(self.l1("eth_getTransactionCount", self.d.accounts[keeper], "latest"), 16) - nonce
+
+        self.interrupt("gov", "gatekeeper", "appoint", key, 0, sender=keeper)
+        self.assertEqual(outcome("appoint", key, 5), (False, 1))
+        self.assertEqual((outcome("appoint", key, 0), self.d.read("Registry", "appointed", key)), ((False, 1), [0]))
+        for words in ("appoint", key, 3), ("admit", key), ("set-gatekeeper", key):
+            self.interrupt("gov", "gatekeeper", *words, sender=keeper)
+            self.assertEqual(outcome(*words), (True, 0))
+
     def test_calls_are_shown_in_words_and_what_is_not_understood_as_it_is(self):
         d, members = self.d, self.d.accounts[1:13]
         stranger, version = "0x" + "11" * 20, call_of("Council", "setVersion", 9, 0)
@@ -579,11 +605,9 @@ class Rewards(Case):
         d.prove_batch(2 * ETHER, d.accounts[PROVER])
         d.finalize(0)
         self.tandem("rewards", "claim", sender=STRANGER)
-        self.l1("evm_setAutomine", False)
-        with Process(*self.command(["rewards", "claim"], PROVER)) as first:
-            first.until("its transaction", lambda: self.l1("txpool_status")["pending"] != "0x0")
-        self.l1("evm_mine")
-        self.assertEqual(int(self.tandem("rewards", "claim", sender=PROVER)["claimed"]), ETHER)
+        self.interrupt("rewards", "claim", sender=PROVER)
+        result = self.tandem("rewards", "claim", sender=PROVER)
+        self.assertEqual((int(result["claimed"]), "resumed" in result), (ETHER, True))
         self.assertEqual(self.l1("eth_getTransactionCount", d.accounts[PROVER], "pending"), "0x1")
 
 
