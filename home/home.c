@@ -14,6 +14,7 @@
 #include "base/host/file.h"
 #include "base/host/folder.h"
 #include "base/host/secret.h"
+#include "chain/genesis/commitment.h"
 #include "common/exit_codes.h"
 #include "consensus/guard.h"
 #include "home/token.h"
@@ -140,10 +141,11 @@ static int load_era(const struct node_cli *cli, FILE *err, struct node_genesis *
 
 int node_home_genesis(const struct node_cli *cli, FILE *err, struct node_genesis *g)
 {
-    char path[NODE_PATH_BYTES];
+    char path[NODE_PATH_BYTES], cache[NODE_PATH_BYTES];
     struct node_genesis_error why;
     node_cli_home_path(path, cli, "genesis.json");
-    enum td_error e = node_genesis_load(g, path, &why);
+    node_cli_home_path(cache, cli, "genesis.commitment");
+    enum td_error e = node_genesis_load_cached(g, path, cache, &why);
     if (e == TD_OK)
         return load_era(cli, err, g);
     if (e == TD_E_NOTFOUND)

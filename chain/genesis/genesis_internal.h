@@ -22,6 +22,8 @@ void node_genesis_emit(const struct node_genesis *g, bool canonical,
 
 /* configHash, header, genesis hash and params' chain members. */
 void node_genesis_hash(struct node_genesis *g);
+/* state_commitment and genesis_result; after node_genesis_hash. */
+void node_genesis_set_commitment(struct node_genesis *g, const struct td_hash *commitment);
 /* What building the state once tells; after node_genesis_hash. */
 TD_MUST_CHECK enum td_error node_genesis_derive(struct node_genesis *g, enum exec_genesis *verdict);
 

@@ -161,6 +161,14 @@ void node_genesis_limits(const struct node_genesis *g, struct node_ledger_limits
     out->work_bytes = 32u << 20;
 }
 
+void node_genesis_set_commitment(struct node_genesis *g, const struct td_hash *commitment)
+{
+    const struct bft_result result = {.block_hash = g->genesis_hash,
+                                      .state_commitment = *commitment};
+    g->state_commitment = *commitment;
+    bft_result_digest(&g->genesis_result, &result);
+}
+
 enum td_error node_genesis_derive(struct node_genesis *g, enum exec_genesis *verdict)
 {
     struct node_ledger_limits limits;
@@ -174,10 +182,9 @@ enum td_error node_genesis_derive(struct node_genesis *g, enum exec_genesis *ver
     if (err == TD_OK) {
         const struct exec_reader reader = node_ledger_reader(&l);
         *verdict = exec_genesis_check(&l.params, &l.cursor, &reader);
-        exec_cursor_commit(&g->state_commitment, &l.cursor);
-        const struct bft_result result = {.block_hash = g->genesis_hash,
-                                          .state_commitment = g->state_commitment};
-        bft_result_digest(&g->genesis_result, &result);
+        struct td_hash commitment;
+        exec_cursor_commit(&commitment, &l.cursor);
+        node_genesis_set_commitment(g, &commitment);
     }
     node_ledger_free(&l);
     return err;
