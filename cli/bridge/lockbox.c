@@ -124,8 +124,8 @@ bool bridge_export(struct l1_session *s)
         return false;
     if (t.arrived && !started) {
         session_end(s);
-        session_put_text(s->result, "status", "already exported");
-        session_say(s, "it is exported already");
+        bridge_put_outcome(s->result, bridge_trusts_nodes(s), "already exported");
+        bridge_say_outcome(s, bridge_trusts_nodes(s), "it is exported already");
         return true;
     }
     if (!session_call(s, s->l2, &t.lockbox, abi_lockbox_metadata_of(t.asset.token, &metadata)))

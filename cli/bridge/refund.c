@@ -117,9 +117,12 @@ bool bridge_refund(struct l1_session *s)
     const bool good =
         (by_index ? entry_by_index(s, index, &entry) && refund_entry(s, &entry, &failed)
                   : refund_transaction(s, &tx, &failed)) &&
-        (failed || session_fail(s, NODE_EXIT_CHECK_FAILED,
-                                "there is nothing to refund: L2 has minted this deposit\nIf its "
-                                "call failed, the ether is in the sender's account on L2"));
+        (failed ||
+         session_fail(s, NODE_EXIT_CHECK_FAILED,
+                      "%s: L2 has minted this deposit\nIf its call failed, the ether is in the "
+                      "sender's account on L2",
+                      bridge_trusts_nodes(s) ? "there is nothing to refund"
+                                             : "unconfirmed, since only a remote node says so"));
     if (good || s->code == NODE_EXIT_CHECK_FAILED)
         session_end(s);
     return good;

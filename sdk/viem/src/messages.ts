@@ -31,6 +31,12 @@ export const paramsOf = (id: MessageId): unknown[] =>
 
 export const hashOf = (id: MessageId): Hash | undefined => ("batch" in id ? undefined : id.hash);
 
+/** L1 confirms a message at the place that the node names, so that must be the one that was asked for. */
+export function checkPlace(id: MessageId, { batch, index }: RpcPlace): void {
+  if ("batch" in id && (Number(batch) !== Number(id.batch) || Number(index) !== Number(id.index)))
+    throw new TandemError("The node shows another message than the one at that place. Use another node.");
+}
+
 export function proofOf({ proof }: { proof?: MessageProof }): MessageProof {
   if (!proof) throw new TandemError("Its batch is not settled yet.", "MessageNotFinal");
   return proof;

@@ -64,6 +64,11 @@ async function readMirror(client: BridgeClient, token: Address): Promise<{ mirro
     metadata = await readContract(client, { ...lockbox, functionName: "metadataOf", args: [token] });
     const args = [BigInt(client.chain.id), token, metadata] as const;
     l1 = await readContract(client.l1, { ...lockbox, functionName: "mirrorOf", args });
+  } else {
+    // The bridge's actions pay in whatever token this address names.
+    const origin = await getMirrorOrigin(client, { address: l1 });
+    if (origin?.home !== client.chain.id || !isAddressEqual(origin.token, token))
+      throw new TandemError("The node names a mirror that L1 does not know as this token's. Use another node.");
   }
   // In one block, since a wrap changes both balances.
   const [l2, blockNumber] = await Promise.all([l2TokenOf(client, l1), getBlockNumber(client, { cacheTime: 0 })]);

@@ -90,6 +90,9 @@ export async function getRequestStatus(client: BridgeClient, id: RequestId): Pro
     if (seen.refundable || error.code !== NO_SUCH_MESSAGE) throw error;
   });
   if (message?.type !== "refund") return ended(seen.status);
+  // L1 confirms the message, and only its payload, a type's byte and the hash, ties it to this request.
+  if (message.proof && message.proof.payload.slice(4).toLowerCase() !== request.l2Hash.slice(2))
+    throw new TandemError("The node shows a refund that is not this request's. Use another node.");
   return { ...ended("failed"), refund: await claimStatus(client, message, request.token) };
 }
 

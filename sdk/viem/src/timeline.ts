@@ -2,17 +2,20 @@
 // expected. The past is found in logs; a step whose log the endpoint does not give is left out.
 import { type Hash, toHex } from "viem";
 import { getBlock, getBlockNumber, getContractEvents } from "viem/actions";
-import { type BridgeClient, type ChainClient, getContracts } from "./contracts.js";
+import { type BridgeClient, type ChainClient, getContracts, isTrusted } from "./contracts.js";
 import type { TandemBlock } from "./formatters.js";
 import type { MessageId, MessageStatus } from "./messages.js";
 import { FILL_SECONDS_MAX, type OrderStatus } from "./orders.js";
 import { type RequestId, getRequestStatus } from "./requests.js";
 import { rpc } from "./rpc.js";
-import { type TransferId, type TransferStatus, getTransferStatus } from "./transfers.js";
-import { getWithdrawalStatus } from "./withdrawals.js";
+import { type TransferId, type TransferStatus, shownTransfer } from "./transfers.js";
+import { shownWithdrawal } from "./withdrawals.js";
 
-/** Times are seconds since 1970, by the chains' clocks. A rebuilt node knows no `hash`. */
-export type Happened = { time: number; chainId: number; blockNumber: bigint; hash?: Hash };
+/**
+ * Times are seconds since 1970, by the chains' clocks. A rebuilt node knows no `hash`. An outcome `isUnconfirmed` if it
+ * rests on a remote node's word.
+ */
+export type Happened = { time: number; chainId: number; blockNumber: bigint; hash?: Hash; isUnconfirmed?: true };
 export type Expected = { expected: number; isLowerBound: boolean };
 /** `sent`, `finalized` and `executed` are a request's. `delivered` is also a transfer's return. */
 export type TimelineStep =
@@ -181,6 +184,13 @@ async function wayToL1(client: BridgeClient, status: MessageStatus<string>): Pro
 
 const blockOf = (step: Timeline[TimelineStep]) => (step && "time" in step ? step.blockNumber : undefined);
 
+/** Marks those steps, unless the nodes of all `clients` are trusted. */
+function doubting(clients: ChainClient[], steps: TimelineStep[], way: Timeline): Timeline {
+  for (const step of clients.every(isTrusted) ? [] : steps.map((name) => way[name]))
+    if (step && "time" in step) step.isUnconfirmed = true;
+  return way;
+}
+
 async function claimTimeline(client: BridgeClient, status: MessageStatus<string>): Promise<Timeline> {
   const { l1 } = client,
     { bridge } = await getContracts(client),
@@ -205,7 +215,7 @@ async function executionOf(client: ChainClient, index: bigint): Promise<Place | 
 export async function getWithdrawalTimeline(client: BridgeClient, id: MessageId): Promise<Timeline> {
   const { l1 } = client,
     { advance } = await getContracts(client),
-    { order, ...status } = await getWithdrawalStatus(client, { ...id, repayment: true }),
+    { order, ...status } = await shownWithdrawal(client, { ...id, repayment: true }),
     way = await claimTimeline(client, status);
   if (order && way.claimed) {
     // The claim at the bridge may have been a stranger's, into the escrow.
@@ -214,7 +224,8 @@ export async function getWithdrawalTimeline(client: BridgeClient, id: MessageId)
     );
     way.claimed = await happened(l1, collection);
   }
-  return { ...way, ...(await fillOf(client, l1, way, order)) };
+  const hearsay: TimelineStep[] = "batch" in id ? ["filled"] : ["filled", "claimed"];
+  return doubting([client], hearsay, { ...way, ...(await fillOf(client, l1, way, order)) });
 }
 
 /** Has `sent` and `executed`, and the steps of its refund. L1 does not record when it has `finalized` a block. */
@@ -226,7 +237,7 @@ export async function getRequestTimeline(client: BridgeClient, id: RequestId): P
     return { sent, finalized: { expected, isLowerBound: false }, executed: { expected, isLowerBound: true } };
   }
   const executed = await happened(client, await executionOf(client, entry.index));
-  return { sent, executed, ...(refund && (await claimTimeline(client, refund))) };
+  return doubting([client], ["executed"], { sent, executed, ...(refund && (await claimTimeline(client, refund))) });
 }
 
 async function wayToChain(client: BridgeClient, destination: BridgeClient, status: TransferStatus): Promise<Timeline> {
@@ -257,7 +268,9 @@ async function wayToChain(client: BridgeClient, destination: BridgeClient, statu
 
 /** Has `final`, `committed`, `proven`, `settled`, `relayed` and `delivered`, and `filled` as for a withdrawal. */
 export async function getTransferTimeline(client: BridgeClient, id: TransferId): Promise<Timeline> {
-  const status = await getTransferStatus(client, { ...id, repayment: true }),
-    way = await wayToChain(client, id.destination, { ...status, stage: status.nodeSays ?? status.stage });
-  return { ...way, ...(await fillOf(client, id.destination, way, status.order)) };
+  const { destination } = id,
+    status = await shownTransfer(client, { ...id, repayment: true }),
+    way = await wayToChain(client, destination, status),
+    fill = await fillOf(client, destination, way, status.order);
+  return doubting([client, destination], ["filled", "delivered"], { ...way, ...fill });
 }

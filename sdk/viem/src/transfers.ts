@@ -18,6 +18,7 @@ import { type RecipientOptions, checkExistsThere } from "./loss.js";
 import {
   type MessageId,
   type MessageStatus,
+  checkPlace,
   checkProof,
   hashOf,
   messageStatus,
@@ -190,10 +191,12 @@ async function standardStatus(
     : { ...status, stage: "relayable", secondsLeft, isLowerBound: true };
 }
 
-async function shownStatus(client: BridgeClient, id: TransferId): Promise<TransferStatus> {
+/** With the outcome that the nodes show, whether they are trusted or not. */
+export async function shownTransfer(client: BridgeClient, id: TransferId): Promise<TransferStatus> {
   const { destination } = id,
     message = await readTransfer(client, id),
     target = Number(message.destination);
+  checkPlace(id, message);
   if (target !== destination.chain.id) throw new TandemError(`That transfer goes to chain ${target}.`);
   await checkPayload(client, message);
   // The delivery clears the payee. Read in this order, a filled order never looks unfilled in between.
@@ -213,7 +216,7 @@ async function shownStatus(client: BridgeClient, id: TransferId): Promise<Transf
 const OUTCOMES: TransferStatus["stage"][] = ["filled", "delivered", "returned"];
 
 export async function getTransferStatus(client: BridgeClient, id: TransferId): Promise<TransferStatus> {
-  const status = await shownStatus(client, id);
+  const status = await shownTransfer(client, id);
   return isTrusted(client) && isTrusted(id.destination) ? status : asHearsay(status, OUTCOMES);
 }
 

@@ -18,6 +18,7 @@ import { type RecipientOptions, checkExistsThere, checkTakesEther } from "./loss
 import {
   type MessageId,
   type MessageStatus,
+  checkPlace,
   checkProof,
   hashOf,
   messageStatus,
@@ -227,12 +228,14 @@ function checkPayload({ proof, token, to, amount }: WithdrawalStatus): void {
     throw new TandemError("The node describes another payment than the withdrawal's proof makes. Use another node.");
 }
 
-async function shownStatus(client: BridgeClient, id: WithdrawalId): Promise<WithdrawalStatus> {
+/** With the outcome that the node shows, whether it is trusted or not. */
+export async function shownWithdrawal(client: BridgeClient, id: WithdrawalId): Promise<WithdrawalStatus> {
   const message = await onceShown(client, hashOf(id), async () => {
     const found = await rpc(client, "tandem_getWithdrawal", ...paramsOf(id));
     if (found && "amount" in found) return found;
     throw new NotInBlockError(`No block of ${client.chain.name} has that withdrawal yet.`);
   });
+  checkPlace(id, message);
   if (!message.order) await checkNoHiddenOrder(client, message);
   const token = message.token ?? zeroAddress,
     status = { ...(await claimStatus(client, message, token)), token, amount: BigInt(message.amount), to: message.to };
@@ -247,7 +250,7 @@ async function shownStatus(client: BridgeClient, id: WithdrawalId): Promise<With
 
 /** L1 knows no hashes of L2, and a fill names no withdrawal. So a node could show an older payment for this one. */
 export async function getWithdrawalStatus(client: BridgeClient, id: WithdrawalId): Promise<WithdrawalStatus> {
-  const status = await shownStatus(client, id);
+  const status = await shownWithdrawal(client, id);
   if (isTrusted(client) || (status.stage === "claimed" && !hashOf(id))) return status;
   return asHearsay(status, ["filled", "claimed"]);
 }
@@ -292,14 +295,14 @@ async function payOut(client: BridgeClient, status: WithdrawalStatus, options: C
 
 /** A fast withdrawal is collected, as by `collectOrder`. */
 export async function claimWithdrawal(client: BridgeClient, parameters: MessageId & ClaimOptions): Promise<Hash> {
-  return payOut(client, await shownStatus(client, parameters), parameters);
+  return payOut(client, await shownWithdrawal(client, parameters), parameters);
 }
 
 /** Pays a fast withdrawal to its filler, or without one to its recipient. Only whoever is due may redirect it. */
 export async function collectOrder(client: BridgeClient, parameters: MessageId & CollectOptions): Promise<Hash> {
   if (parameters.limit !== undefined && !parameters.redirectTo)
     throw new TandemError("A limit needs redirectTo, which can be your own address.");
-  const status = await shownStatus(client, parameters);
+  const status = await shownWithdrawal(client, parameters);
   if (!status.order) throw new TandemError("That is a standard withdrawal, not an order. Use claimWithdrawal.");
   return payOut(client, status, parameters);
 }

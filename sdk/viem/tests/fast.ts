@@ -23,6 +23,7 @@ import {
   encodePacked,
   erc20Abi,
   maxUint64,
+  pad,
   parseAbi,
   parseEther,
   toHex,
@@ -109,6 +110,10 @@ await assert.rejects(client.exportToken({ token: own }), new RegExp(`has its mir
 await assert.rejects(client.unwrapToken({ token: own, amount: 4n * amount }), /within your balance/);
 await client.unwrapToken({ token: own, amount });
 const mirror = await client.getMirror({ token: own });
+const swapper = altered(client, "eth_call", (answer: Hash) =>
+  answer === pad(mirror.l1).toLowerCase() ? pad(token) : answer,
+);
+await assert.rejects(swapper.getMirror({ token: own }), /L1 does not know as this token's/);
 assert.deepEqual(mirror, {
   ...unexported,
   stage: "exported",
@@ -244,6 +249,8 @@ for (const [asset, assetOnL2, price] of [
   const far = remoteFiller(false);
   for (const { stage, nodeSays, order } of [await far.waitForTransfer(transfer), await far.waitForWithdrawal(withdrawal)])
     assert.deepEqual([stage, nodeSays, order?.stage], ["unconfirmed", "filled", "unconfirmed"]);
+  for (const { filled } of [await far.getTransferTimeline(transfer), await far.getWithdrawalTimeline(withdrawal)])
+    assert.ok(filled && "time" in filled && filled.isUnconfirmed);
   const forger = altered(client, "tandem_getWithdrawal", (shown: { order: object }) => ({
     ...shown,
     order: { ...shown.order, token: ownOnL1 },
@@ -404,6 +411,10 @@ const { batch: paidBatch, index: paidIndex } = waiting,
     index: toHex(paidIndex),
   }));
 await assert.rejects(misplaced.getWithdrawalStatus(standard), /L1 has another message/);
+const { batch: dueBatch, index: dueIndex } = await client.getWithdrawalStatus(standard),
+  paidAnswer = await client.request({ method: "tandem_getWithdrawal", params: [escrowed.hash] } as never),
+  replayer = altered(client, "tandem_getWithdrawal", () => paidAnswer);
+await assert.rejects(replayer.getWithdrawalStatus({ batch: dueBatch, index: dueIndex }), /another message than/);
 const inflated = altered(client, "tandem_getWithdrawal", (answer: { order: object }) => ({
   ...answer,
   order: { ...answer.order, amount: toHex(2n * amount) },

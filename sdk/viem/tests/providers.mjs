@@ -240,6 +240,12 @@ async function doubtsARemoteNode() {
     { stage, nodeSays } = await (await remote()).waitForRequest({ hash });
   assert.deepEqual([stage, nodeSays], ["unconfirmed", "executed"]);
   assert.equal((await (await remote(undefined, true)).waitForRequest({ hash })).stage, "executed");
+  const invented = { type: "refund", proof: { payload: `0x02${"11".repeat(32)}` } },
+    refunder = await remote(async (call) => {
+      if (call.method === "tandem_getRequest") return { ...(await client.request(call)), refundable: true };
+      return call.method === "tandem_getWithdrawal" ? invented : undefined;
+    });
+  await assert.rejects(refunder.getRequestStatus({ hash }), /not this request's/);
   const dear = await remote(({ method }) => {
     if (method === "eth_fillTransaction") throw Object.assign(new Error("no such method"), { code: -32601 });
     return method === "eth_maxPriorityFeePerGas" ? toHex(3000n * 10n ** 9n) : undefined;
