@@ -501,23 +501,27 @@ bool gov_schedule(struct l1_session *s)
            gov_schedule_operation(s, &op);
 }
 
-/* An interrupted run's call may have been undone since.  An appointment can be read; the contract
- * refuses to repeat the other calls while they hold. */
+/* An interrupted run's call may have been undone since.  An eviction cannot be read, but the
+ * contract refuses to repeat it. */
 static bool still_holds(struct l1_session *s, const struct call *call, bool *holds)
 {
-    const bool admits = strcmp(s->cli->words[0], "admit") == 0;
-    struct td_addr validator;
+    const char *name = s->cli->words[0];
+    struct td_addr named, gatekeeper;
     struct td_wei weight;
-    uint64_t asked = 0;
+    uint64_t asked = UINT64_MAX; /* of an admission, until the key joins */
     *holds = false;
-    if (!admits && strcmp(s->cli->words[0], "appoint") != 0)
-        return true;
-    if (!session_address_option(s, "VALIDATOR", s->cli->words[1], &validator) ||
-        (!admits && !number(s, 2, &asked)) ||
-        !session_call(s, s->l1, &call->target, abi_registry_appointed(validator, &weight)))
+    if (!session_address_option(s, name, s->cli->words[1], &named))
         return false;
-    const struct td_wei wanted = td_wei_of_u64(asked);
-    *holds = admits ? !td_wei_is_zero(&weight) : td_wei_cmp(&weight, &wanted) == 0;
+    if (strcmp(name, "set-gatekeeper") == 0) {
+        if (!session_read_address(s, &call->target, abi_registry_gatekeeper, &gatekeeper))
+            return false;
+        *holds = td_addr_eq(&gatekeeper, &named);
+    } else if (strcmp(name, "evict") != 0) {
+        if ((strcmp(name, "appoint") == 0 && !number(s, 2, &asked)) ||
+            !session_call(s, s->l1, &call->target, abi_registry_appointed(named, &weight)))
+            return false;
+        *holds = td_wei_is_u64(&weight) && weight.limb[0] == asked;
+    }
     return true;
 }
 
@@ -547,7 +551,12 @@ bool gov_gatekeeper(struct l1_session *s)
         if (!still_holds(s, &call, &holds) ||
             (!holds && (!session_started(s, &next, &started) || !session_try(s, &next))))
             return false;
+        if (next.refused && !l1_revert_is(next.reason, "NotAMember")) {
+            session_end(s);
+            return session_refused(s, name, next.reason);
+        }
         if (holds || next.refused) {
+            session_say(s, "nothing new is sent: the earlier run's call still holds");
             session_put_hash(s->result, "resumed", &step.tx);
             break;
         }

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
@@ -14,6 +13,7 @@
 #include "chain/batch/archive.h"
 #include "common/exit_codes.h"
 #include "home/guard_file.h"
+#include "node/signer/halt.h"
 #include "node/signer/history.h"
 #include "node/signer/home.h"
 
@@ -269,14 +269,9 @@ static void print_export(const struct context *c, FILE *out, const struct store_
 /* The export has no place for a halt, and the next home would start without it. */
 static int refuse_if_halted(const struct context *c, FILE *err)
 {
-    char mark[sizeof c->path + sizeof ".halt"];
-    snprintf(mark, sizeof mark, "%s.halt", c->path);
-    return access(mark, F_OK) != 0
-               ? NODE_EXIT_OK
-               : node_cli_fail(&c->cli, err, NODE_EXIT_SAFETY_HALT,
-                               "this node has halted for safety, and %s says why\nSettle that "
-                               "first: see docs/operate/troubleshooting.md, \"Safety halt\"",
-                               mark);
+    char text[512];
+    const int code = node_halt_check(c->path, text, sizeof text);
+    return code == NODE_EXIT_OK ? code : node_cli_fail(&c->cli, err, code, "%s", text);
 }
 
 static int run_export(FILE *out, FILE *err, int argc, char **argv)

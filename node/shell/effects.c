@@ -8,10 +8,10 @@
 #include "base/host/checksum.h"
 #include "common/fault/fault.h"
 #include "node/shell/early.h"
-#include "node/shell/halt.h"
 #include "node/shell/opening.h"
 #include "node/shell/remote.h"
 #include "node/shell/snapshot_l1.h"
+#include "node/signer/halt.h"
 #ifdef TD_BYZ
 #include "node/shell/byz.h"
 #endif
@@ -265,7 +265,10 @@ static void do_halt(struct node_shell *s, enum bft_halt_reason reason)
         return;
     }
 #ifndef TD_BYZ /* a liar's home becomes an honest node's again when its fault ends */
-    shell_halt_store(s, WHY[reason].code, WHY[reason].text);
+    char cause[128];
+    snprintf(cause, sizeof cause, "T%d %s", (int)WHY[reason].code, WHY[reason].text);
+    node_halt_store(s->o.guard_path, cause);
+    shell_remote_halt(s);
 #endif
     shell_stop(s, NODE_EXIT_SAFETY_HALT, WHY[reason].code, WHY[reason].text,
                "do not restart: see docs/operate/troubleshooting.md, \"Safety halt\"");

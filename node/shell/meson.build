@@ -7,7 +7,7 @@ node_shell_hot_src = files(
 node_shell_glue_src = files(
   'absence.c', 'backlog.c', 'backlog_tip.c', 'batch_end.c', 'catchup.c', 'clock.c', 'control.c', 'durability.c',
   'early.c', 'era.c', 'execution.c',
-  'form.c', 'halt.c', 'key_list.c', 'l1_inputs.c', 'mend.c', 'opening.c', 'pacing.c', 'prune.c', 'relaying.c', 'remote.c',
+  'form.c', 'key_list.c', 'l1_inputs.c', 'mend.c', 'opening.c', 'pacing.c', 'prune.c', 'relaying.c', 'remote.c',
   'restore.c', 'serving.c', 'shell.c', 'signing.c', 'snapshot.c', 'snapshot_fetch.c', 'snapshot_l1.c', 'sole.c',
   'space.c', 'upgrade.c', 'yield.c', 'legacy/sets_walk.c')
 node_shell_src = node_shell_hot_src + node_shell_glue_src

@@ -509,6 +509,18 @@ bool shell_remote_ask(struct node_shell *s, const struct node_signer_request *re
     return s->remote->attached && node_signer_client_ask(s->remote->client, request, done, ctx);
 }
 
+static void on_halted(void *, const struct node_signer_answer *)
+{
+}
+
+/* The request leaves at once, and has no answer. */
+void shell_remote_halt(struct node_shell *s)
+{
+    if (s->remote != NULL)
+        (void)shell_remote_ask(s, &(struct node_signer_request){.kind = NODE_SIGNER_HALT},
+                               on_halted, NULL);
+}
+
 /* ---- life */
 
 enum td_error shell_remote_prepare(const struct node_shell *s, struct store_error *error)

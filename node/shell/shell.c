@@ -13,7 +13,6 @@
 #include "node/shell/backlog.h"
 #include "node/shell/early.h"
 #include "node/shell/gossip.h"
-#include "node/shell/halt.h"
 #include "node/shell/opening.h"
 #include "node/shell/pacing.h"
 #include "node/shell/prune.h"
@@ -21,6 +20,7 @@
 #include "node/shell/remote.h"
 #include "node/shell/snapshot.h"
 #include "node/shell/sole.h"
+#include "node/signer/halt.h"
 #include "storage/vfs.h"
 
 _Static_assert(P2P_PEERS_MAX <= BFT_PEERS_MAX, "every connection has a place in the core");
@@ -378,6 +378,14 @@ static bool refuse_database(struct node_shell_error *e, enum td_error err,
     return fail(e, exit_of(err), "");
 }
 
+static bool is_halted(const struct node_shell *s, struct node_shell_error *e)
+{
+    const int code = node_halt_check(s->o.guard_path, e->text, sizeof e->text);
+    if (code != NODE_EXIT_OK)
+        e->exit_code = code;
+    return code != NODE_EXIT_OK;
+}
+
 static bool open_stores(struct node_shell *s, struct node_shell_error *e)
 {
     struct store_error error = {{0}};
@@ -387,7 +395,7 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
                                                 .create = s->o.create,
                                                 .background = true,
                                                 .normal = s->o.sync_normal && !signs};
-    if (!shell_halt_check(s, e))
+    if (is_halted(s, e))
         return false;
     if (signs) {
         struct store_guard_identity id = {.validator = s->self, .genesis = g->genesis_hash};
@@ -734,7 +742,7 @@ static bool check_stores(struct node_shell *s, bool in_use, struct node_shell_er
     const struct store_guard_identity id = {s->self, s->o.genesis->genesis_hash};
     const struct node_chain_options chain = chain_options(s);
     struct store_error error;
-    if (!shell_halt_check(s, e))
+    if (is_halted(s, e))
         return false;
     if (!in_use && !td_addr_is_zero(&s->self) &&
         store_guard_inspect(&s->guard_file, s->o.guard_path, &id, &error) == TD_OK &&

@@ -102,6 +102,8 @@ size_t node_signer_request_encode(uint8_t *out, const struct node_signer_request
     td_writer_init(&w, out, NODE_SIGNER_FRAME_BYTES);
     td_put_u8(&w, (uint8_t)request->kind);
     switch (request->kind) {
+    case NODE_SIGNER_HALT:
+        break;
     case NODE_SIGNER_BATCH:
         put_batch(&w, request);
         break;
@@ -188,6 +190,8 @@ enum td_error node_signer_request_decode(struct node_signer_request *out, struct
     td_reader_init(&r, frame.ptr, frame.len);
     const uint8_t kind = td_get_u8(&r);
     switch (kind) {
+    case NODE_SIGNER_HALT:
+        break;
     case NODE_SIGNER_BATCH:
         get_batch(&r, out);
         break;

@@ -1,5 +1,5 @@
 /* What a node and its remote signer say to each other: one request or answer in each frame of a
- * p2p/channel.h.  Every request has one answer, in order.  [P-10.8]
+ * p2p/channel.h.  Every request but HALT has one answer, in order.  [P-10.8]
  *
  *     kind request   fields                                         answer
  *        1 IDENTIFY  genesis hash 32                                IDENTITY
@@ -16,6 +16,7 @@
  *       10 PROBE     genesis hash 32                                IDENTITY
  *       11 BATCH     kind 1 and BatchAttest, inbox hash 32, blob    SIGNATURE
  *                    batch (chain/batch/closed.h)
+ *       12 HALT
  *
  *     kind answer    fields
  *      129 IDENTITY  validator 20, in use 1
@@ -58,6 +59,7 @@ enum node_signer_request_kind {
     NODE_SIGNER_ENDORSE = 9, /* moves the guard to the next era, and detaches the node  [P-18.6] */
     NODE_SIGNER_PROBE = 10,  /* asks whether the signer takes the next (legacy/batches.h) */
     NODE_SIGNER_BATCH = 11,
+    NODE_SIGNER_HALT = 12, /* the attached node has halted for safety */
 };
 
 /* Only the members of its kind have a meaning. */

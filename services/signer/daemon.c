@@ -18,6 +18,7 @@
 #include "common/keys/token.h"
 #include "home/log.h"
 #include "home/notify.h"
+#include "node/signer/halt.h"
 #include "node/signer/home.h"
 #include "services/signer/server.h"
 
@@ -100,6 +101,9 @@ static int open_guard(struct daemon *d)
     char path[NODE_PATH_BYTES];
     struct store_error error;
     node_home_guard_path(path, d->cli);
+    const int halted = node_halt_check(path, error.text, sizeof error.text);
+    if (halted != NODE_EXIT_OK)
+        return node_cli_fail(d->cli, d->err, halted, "%s", error.text);
     const struct node_keeper_options options = {&d->genesis, d->secp, &d->key, path};
     const enum td_error e = node_keeper_open(&d->keeper, &options, &error);
     if (e == TD_OK)
@@ -170,6 +174,17 @@ static bool start_events(struct daemon *d)
     return d->second != NULL && event_add(d->second, &(struct timeval){.tv_sec = 1}) == 0;
 }
 
+static int halt(struct daemon *d, const char *node)
+{
+    char path[NODE_PATH_BYTES], cause[160];
+    node_home_guard_path(path, d->cli);
+    snprintf(cause, sizeof cause, "node %s has halted for safety; its log says why", node);
+    node_halt_store(path, cause);
+    TD_LOG(&d->log, TD_LOG_INFO, "signer", "stopped", TD_LOG_STR("why", cause));
+    return node_cli_fail(d->cli, d->err, NODE_EXIT_SAFETY_HALT,
+                         "%s\nSee docs/operate/troubleshooting.md, \"Safety halt\"", cause);
+}
+
 static int serve(struct daemon *d)
 {
     const char *address = node_config_text(&d->cli->config, NODE_OPT_SIGNER_LISTEN);
@@ -202,6 +217,8 @@ static int serve(struct daemon *d)
     node_notify_stopping();
     if (node_signer_server_failed(d->server))
         return NODE_EXIT_IO;
+    if (node_signer_server_halted_by(d->server) != NULL)
+        return halt(d, node_signer_server_halted_by(d->server));
     TD_LOG(&d->log, TD_LOG_INFO, "signer", "stopped", TD_LOG_STR("why", "signal"));
     return NODE_EXIT_OK;
 }

@@ -332,6 +332,8 @@ static struct node_signer_answer decide(struct node_keeper *k, const struct node
     case NODE_SIGNER_RESTART:
     case NODE_SIGNER_ENDORSE:
         return sign_for_l1(k, q);
+    case NODE_SIGNER_HALT: /* the server's */
+        break;
     }
     return refuse(NODE_SIGNER_MALFORMED);
 }

@@ -40,6 +40,7 @@ struct node_signer_server {
     uint32_t accepted; /* since the listener last rested */
     struct session sessions[SESSIONS_MAX], *attached;
     bool failed;
+    char halted_by[2u * P2P_NOISE_KEY_BYTES + 1u]; /* a node's id; empty: not halted */
     uint64_t stranger_warned_ns, refusal_warned_ns, pace_warned_ns;
     struct node_signer_pace pace;
     uint8_t frame[NODE_SIGNER_FRAME_BYTES];
@@ -154,6 +155,7 @@ static bool may_ask(const struct session *c, enum node_signer_request_kind kind,
     case NODE_SIGNER_SIGN:
     case NODE_SIGNER_BATCH:
     case NODE_SIGNER_DISPERSE:
+    case NODE_SIGNER_HALT:
         return c->server->attached == c;
     case NODE_SIGNER_REGISTER:
     case NODE_SIGNER_ABSENT:
@@ -214,12 +216,16 @@ static void on_frame(void *ctx, struct td_bytes body)
     struct node_signer_answer answer = {.kind = NODE_SIGNER_REFUSED};
     struct store_error error;
     const uint64_t began_ns = now_ns(s);
-    if (s->failed)
+    if (s->failed || s->halted_by[0] != '\0')
         return;
     if (!c->listed) {
         answer.refusal = NODE_SIGNER_UNKNOWN_NODE;
     } else if (node_signer_request_decode(&request, body) != TD_OK) {
         answer.refusal = NODE_SIGNER_MALFORMED;
+    } else if (request.kind == NODE_SIGNER_HALT && may_ask(c, request.kind, &answer.refusal)) {
+        memcpy(s->halted_by, c->id_text, sizeof s->halted_by);
+        event_base_loopbreak(s->o.base);
+        return;
     } else if (may_ask(c, request.kind, &answer.refusal) &&
                node_keeper_decide(s->o.keeper, &answer, &request, c->id,
                                   td_clock_wall_ms(&s->o.clock), &error) != TD_OK) {
@@ -410,4 +416,9 @@ void node_signer_server_free(struct node_signer_server *server)
 bool node_signer_server_failed(const struct node_signer_server *server)
 {
     return server->failed;
+}
+
+const char *node_signer_server_halted_by(const struct node_signer_server *server)
+{
+    return server->halted_by[0] != '\0' ? server->halted_by : NULL;
 }

@@ -41,3 +41,5 @@ void node_signer_server_free(struct node_signer_server *server);
 
 /* The guard could not be written: the server has broken the loop and answers nothing. */
 bool node_signer_server_failed(const struct node_signer_server *server);
+/* The transport id of the node that has halted it in the same way, as text; else NULL. */
+const char *node_signer_server_halted_by(const struct node_signer_server *server);

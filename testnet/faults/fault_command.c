@@ -41,7 +41,6 @@ static const char USAGE[] =
     "  rpc flood|slowloris|oversize n0 --for 10s\n" TESTNET_SERVICE_FAULTS
     "  clear ID|--all                  undo; a node that was taken away starts again\n"
     "  list [--json]\n\n"
-    "With --json a new fault is printed as `list` prints it.\n"
     "kill, stop, pause, power, io and busy also take a service: " TESTNET_SERVICE_WORDS ".\n"
     "All but these six, byz and rpc need a network that was started with `up --faults`.\n"
     "Links carry encrypted streams, so bytes are never dropped: a lost segment stalls its "
@@ -159,6 +158,9 @@ static int parse_node_fault(struct fault_command *c, struct testnet_fault *f)
         return node_cli_fail(cli, c->err, NODE_EXIT_USAGE,
                              "%s: expected nodes, n0 to n%" PRIu32 ", parted by commas",
                              cli->words[0], testnet_count(&c->net) - 1u);
+    if (cli->word_count > 2 && f->kind != TESTNET_FAULT_DISK && f->kind != TESTNET_FAULT_BYZ &&
+        f->kind != TESTNET_FAULT_IO)
+        return wrong(c, "too many words; several nodes are parted by commas, as in n1,n2");
     if (f->kind == TESTNET_FAULT_KILL && c->point != NULL) {
         if (node_fault_point_parse(c->point) == NODE_FAULT_NONE)
             return node_cli_fail(cli, c->err, NODE_EXIT_USAGE, "--at-failpoint: one of %s",
@@ -274,8 +276,9 @@ static int clear(struct fault_command *c)
     struct testnet_faults list;
     uint64_t id;
     int code = NODE_EXIT_OK;
-    if (!c->all) {
-        if (c->cli.word_count != 2 || !node_cli_number(&id, c->cli.words[1], 1, INT32_MAX))
+    if (!c->all || c->cli.word_count > 1) {
+        if (c->all || c->cli.word_count != 2 ||
+            !node_cli_number(&id, c->cli.words[1], 1, INT32_MAX))
             return wrong(c, "clear: expected the number of a fault, or --all");
         return testnet_fault_end(&c->net, (uint32_t)id, &c->cli, c->err, false);
     }

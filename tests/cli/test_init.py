@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """`tandem init`: one go, any order, and never an empty guard for a key that may have signed.  Also the addresses and
 amounts that other commands take.  Usage: test_init.py TANDEM"""
+import json
 import pathlib
 import re
 import shutil
@@ -257,12 +258,34 @@ class Guard(Case):
         self.start("v", ops).stop()
         self.write("v/guard.db.halt", "T1004 conflicting certificates")
         self.assertEqual(self.assertExit(80, "guard", "export", "--home", "v", says="halted for safety").stdout, "")
+        self.assertExit(80, "signer", "--home", "v", f"--signer.nodes={'ab' * 32}", says="halted for safety")
         (self.folder / "v/guard.db.halt").unlink()
         self.write("guard.json", self.assertExit(0, "guard", "export", "--home", "v").stdout)
         self.assertExit(1, "doctor", "--home", "v", says="has been exported")
         self.assertExit(80, "start", "--home", "v", says="has been exported")
         self.assertExit(0, "guard", "import", "guard.json", "--home", "v")
         self.start("v", ops, blocks=10)
+
+    def test_a_large_genesis_is_built_once_and_anew_after_a_change(self):
+        ops, cache, path = self.found_alone(), self.folder / "v/genesis.commitment", self.folder / "genesis.json"
+
+        def cached(balance):
+            genesis = json.loads(path.read_text())
+            genesis["alloc"] |= {f"0x{(1 << 100) + i:040x}": {"balance": balance} for i in range(1 << 14)}
+            path.write_text(json.dumps(genesis))
+            self.assertExit(0, "init", "--home", "v", "--genesis", "genesis.json", "--replace")
+            self.assertExit(0, "guard", "show", "--home", "v")
+            return cache.read_bytes()
+
+        first, second = cached("1ether"), cached("2ether")
+        self.assertNotEqual(first[:32], second[:32])
+        for damaged in b"", second[:40], bytes(32) + second[32:], first:
+            cache.write_bytes(damaged)
+            self.assertExit(0, "guard", "show", "--home", "v")
+            self.assertEqual(cache.read_bytes(), second)
+        inode = cache.stat().st_ino
+        self.start("v", ops, blocks=5)  # a new database compares its state with the commitment
+        self.assertEqual(cache.stat().st_ino, inode)
 
     def test_a_missing_guard_is_not_made_again(self):
         self.found_alone()

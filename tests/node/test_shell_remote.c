@@ -273,6 +273,16 @@ Test(shell_remote, what_the_signer_never_signed_is_one)
     cr_expect_eq(node_shell_exit_code(bed.node[0].shell), NODE_EXIT_SAFETY_HALT);
 }
 
+Test(shell_remote, a_halt_reaches_the_signer_which_then_serves_no_standby)
+{
+    meet_own_message(false);
+    shell_bed_stop(&bed, 0);
+    start_remote(4, true);
+    SHELL_BED_UNTIL(&bed, 20, says(4, "does not answer") || !status_of(4).view.detached);
+    cr_expect(status_of(4).view.detached);
+    cr_expect_not_null(node_signer_server_halted_by(signer.server));
+}
+
 Test(shell_remote, a_safety_halt_lasts_until_its_file_is_removed)
 {
     struct node_shell_error e;

@@ -148,6 +148,7 @@ Test(signer, every_request_reads_back_and_no_part_or_extension_of_it_does)
                                         batch(1, 2, 3),
                                         shown_batch(1, 2),
                                         {.kind = NODE_SIGNER_PROBE},
+                                        {.kind = NODE_SIGNER_HALT},
                                         vote(1, 3, 2)};
     struct node_signer_request read;
     all[9].lock = td_bytes_of_text("lock");

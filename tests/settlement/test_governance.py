@@ -376,9 +376,13 @@ class Gov(Case):
         self.interrupt("gov", "gatekeeper", "appoint", key, 0, sender=keeper)
         self.assertEqual(outcome("appoint", key, 5), (False, 1))
         self.assertEqual((outcome("appoint", key, 0), self.d.read("Registry", "appointed", key)), ((False, 1), [0]))
+        self.interrupt("gov", "gatekeeper", "admit", key, sender=keeper)
+        self.assertEqual([outcome("appoint", key, 1), outcome("admit", key)], [(False, 1)] * 2)
+        self.interrupt("gov", "gatekeeper", "appoint", key, 7, sender=keeper)
         for words in ("appoint", key, 3), ("admit", key), ("set-gatekeeper", key):
             self.interrupt("gov", "gatekeeper", *words, sender=keeper)
             self.assertEqual(outcome(*words), (True, 0))
+        self.refused("Unauthorized", "gov", "gatekeeper", "appoint", key, 7, sender=keeper)
 
     def test_calls_are_shown_in_words_and_what_is_not_understood_as_it_is(self):
         d, members = self.d, self.d.accounts[1:13]
