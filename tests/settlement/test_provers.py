@@ -1,90 +1,119 @@
 #!/usr/bin/env python3
-"""The only validator with a worker begins the proof, although it is last in the rotation and turns take ten minutes.
-A heartbeat in the job store stands for the worker, so nothing is proven. Usage: test_provers.py TANDEM [VALIDATORS]"""
+"""The only validator with a worker begins the proof, although it is last in the rotation. The chain is a production
+one, on which no deadline ends the turns of ten minutes. A heartbeat in the job store stands for the worker, so nothing
+is proven. Usage: test_provers.py TANDEM [VALIDATORS]"""
 import contextlib
 import json
-import shutil
+import pathlib
+import re
 import sqlite3
 import sys
 import time
 import unittest
 
+from tests.lib.anvil import Anvil
 from tests.lib.counted import run_counted, say, skip_unless
-from tests.lib.network import NODES, PROVER, Network, settle_service
-from tests.lib.paths import ANVIL
-from tools.lib.abi import BATCH
+from tests.lib.founded import Chain
+from tests.lib.paths import ANVIL, scratch, secret
+from tools.lib import abi, ports
 from tools.lib.process import run
 from tools.lib.waiting import until
+from tools.lib.wallet import CHAIN_ID, Key, unsigned
 
-COUNT = int(sys.argv.pop()) if len(sys.argv) > 2 else NODES
-TANDEM = sys.argv.pop()
-
-
-def worker_lives(home, seconds):
-    with contextlib.closing(sqlite3.connect(home / "data/jobs.db", timeout=60)) as store, store:
-        store.execute("REPLACE INTO workers(name, alive) VALUES ('w', ?)", (int(1000 * (time.time() + seconds)),))
+COUNT = int(sys.argv.pop()) if len(sys.argv) > 2 else 4
+TANDEM = pathlib.Path(sys.argv.pop()).resolve()
+USER, OWNER = Key("a1" * 32), Key("a2" * 32).address
+TURN_S = 600
 
 
-def first_job_s(home):
-    with contextlib.closing(sqlite3.connect(home / "data/jobs.db", timeout=60)) as store:
-        return store.execute("SELECT min(added) / 1000.0 FROM jobs").fetchone()[0]
+def store(node):
+    return contextlib.closing(sqlite3.connect(node.home / "data/jobs.db", timeout=60, isolation_level=None))
 
 
-def claims(home):
-    """The validators that its node lists, with their claims."""
+def worker_lives(node, seconds):
+    with store(node) as jobs:
+        jobs.execute("REPLACE INTO workers(name, alive) VALUES ('w', ?)", (int(1000 * (time.time() + seconds)),))
+
+
+def first_job_s(node):
+    with store(node) as jobs:
+        return jobs.execute("SELECT min(added) / 1000.0 FROM jobs").fetchone()[0]
+
+
+def shared(node, name) -> bytes | None:
     with contextlib.suppress(FileNotFoundError):
-        listed = (home / "data/l1/claims").read_bytes()
-        return {"0x" + listed[at:at + 20].hex(): listed[at + 20] for at in range(0, len(listed), 21)}
+        return (node.home / "data/l1" / name).read_bytes()
     return None
 
 
-def workers_row(home):
-    rows = run(TANDEM, "doctor", "--home", home, "--json", "--prover.mode=cpu", code=None).json()
+def settling(node):
+    return json.loads(shared(node, "status.json") or "{}")
+
+
+def workers_row(node):
+    rows = run(TANDEM, "doctor", "--home", node.home, "--json", code=None).json()
     return next(row for row in rows if row["check"] == "workers")
+
+
+def found(chain):
+    """Returns the genesis file. A transaction's proof is due as soon as its batch is committed."""
+    deployer = secret(chain.folder / "deployer", "d0" * 32)
+    l1 = "--l1", chain.l1.url, "--sender", deployer
+    draft = chain.command("genesis", "new", "--name", "t", "--chain-id", CHAIN_ID, "--fee-vault", OWNER, *l1,
+                          "--proven-within", "1s", "batch.blocksMin=16")
+    chain.command("genesis", "add-account", USER.address, "1ether")
+    base = ports.free_base(2)
+    for _ in range(COUNT):
+        node = chain.add(base)
+        node.options["prover.mode"] = "cpu"
+        node.init("--validator", "--owner", OWNER)
+    chain.command("genesis", "add-validator", *(node.home / "registration.json" for node in chain.nodes))
+    chain.l1.set_balance(re.search(r"^deployer +(0x\w+)", draft, re.M)[1], 1000 * abi.ETHER)
+    chain.command("l1", "deploy", "--genesis", "genesis.json", *l1, "--l1.confirmations=latest", "--governor", OWNER,
+                  "--no-council", "--open", "--home", chain.nodes[0].home)
+    for node in chain.nodes:
+        node.init()
+    return json.loads((chain.folder / "genesis.json").read_text())
 
 
 class Provers(unittest.TestCase):
     def test_the_only_prover_goes_first(self):
-        net = self.enterContext(Network(TANDEM))
-        net.up_with_l1("-n", COUNT, "--prover", "cpu", "--filler", "off", "--block-interval", 60 * COUNT)
-        for service in PROVER, *map(settle_service, range(COUNT)):
-            net.stop("services", service)
-        net.await_contracts()
-        batch = until("the first batch ends", lambda: net.l2("tandem_getBatch", "0x0"))
-        genesis = json.loads((net.home() / "genesis.json").read_text())
-        addresses = [one["address"].lower() for one in genesis["validators"]]
-        order = sorted(addresses)
-        leader = net.l2("tandem_getLeader", batch["lastBlock"]).lower()
-        last = order[order.index(leader) - 1]
-        prover, committer = addresses.index(last), addresses.index(leader)
+        l1 = self.enterContext(Anvil("--hardfork", "osaka", "--block-time", 1, "--gas-limit", 10**9,
+                                     "--slots-in-an-epoch", 1))
+        chain = self.enterContext(Chain(TANDEM, pathlib.Path(self.enterContext(scratch())) / "chain", l1))
+        genesis = found(chain)
+        nodes = {json.loads((node.home / "registration.json").read_text())["address"].lower(): node
+                 for node in chain.nodes}
+        for node in chain.nodes:
+            node.start()
+        l2 = chain.nodes[0].rpc
+        sent = until("a transfer is taken", lambda: l2("eth_sendRawTransaction", USER.signed(unsigned(0, OWNER, 1))),
+                     ignore=OSError)
+        batch = until("the first batch ends", lambda: l2("tandem_getBatch", "0x0"), 300)
+        self.assertLessEqual(int(l2("eth_getTransactionReceipt", sent)["blockNumber"], 16), int(batch["lastBlock"], 16))
+        leader = l2("tandem_getLeader", batch["lastBlock"]).lower()
+        last = sorted(nodes)[sorted(nodes).index(leader) - 1]
+        prover, committer = nodes[last], nodes[leader]
 
-        net.stop("processes", prover)  # it executes all blocks again, and this time records their witnesses
-        shutil.rmtree(net.home(prover) / "data/l1")
-        for path in net.home(prover).glob("data/chain.db*"):
-            path.rename(net.folder / path.name)
-        net.restart_node(prover, "--prover.mode=cpu")
-        net.restart_settle(prover, "--prover.mode=cpu", "--prover.takeover_after=10m", "--l1.resubmit_after=1h")
-        until("the daemon has counted its workers", lambda: (net.home(prover) / "data/jobs.db").exists()
-              and net.settling(net.home(prover)).get("workers") == 0)
-        self.assertIn("none is alive", workers_row(net.home(prover))["text"])
-        worker_lives(net.home(prover), 3600)
-        self.assertEqual(workers_row(net.home(prover)), {"check": "workers", "good": True, "text": "1 alive"})
-        until("the prover's node has a list", lambda: claims(net.home(prover)) == {})
-        net.restart_settle(committer, "--prover.mode=off", "--prover.takeover_after=10m")
-        until("the leader hears the claim", lambda: claims(net.home(committer)) == {last: 1})
+        prover.start("settle", "--l1.resubmit_after=1h")
+        until("the daemon has counted its workers", lambda: settling(prover).get("workers") == 0)
+        self.assertIn("none is alive", workers_row(prover)["text"])
+        worker_lives(prover, 3600)
+        self.assertEqual(workers_row(prover), {"check": "workers", "good": True, "text": "1 alive"})
+        until("no peer of the prover claims workers", lambda: shared(prover, "claims") == b"")
+        committer.options["prover.mode"] = "off"
+        committer.start("settle", "--l1.data=calldata")
+        until("the leader hears the claim", lambda: shared(committer, "claims") == bytes.fromhex(last[2:] + "01"))
 
-        net.await_commit(1)
-        commit = net.events(f"Committed(uint64,bytes32,{BATCH})")[0]
-        begun_s = until("the first job", lambda: first_job_s(net.home(prover)))
-        committed_s = int(net.l1("eth_getBlockByNumber", commit["blockNumber"], False)["timestamp"], 16)
+        begun_s = until("the first job", lambda: first_job_s(prover), TURN_S / 5)
+        commit = l1.logs(genesis["l1"]["contract"], abi.topic(f"Committed(uint64,bytes32,{abi.BATCH})"))[0]
+        committed_s = int(l1("eth_getBlockByNumber", commit["blockNumber"], False)["timestamp"], 16)
         say(f"the first job came {begun_s - committed_s:.1f} s after the commit, with {COUNT} validators")
 
-        def turn():
-            return net.settling(net.home(committer))["lag"]["turn"].lower()
-        until("the leader names the prover", lambda: turn() == last)
-        worker_lives(net.home(prover), -1)
-        until("the claim ends with the worker", lambda: claims(net.home(committer)) == {})
-        until("the plain order holds", lambda: turn() == leader)
+        until("the leader names the prover", lambda: settling(committer)["lag"]["turn"].lower() == last)
+        worker_lives(prover, -1)
+        until("the claim ends with the worker", lambda: shared(committer, "claims") == b"")
+        until("the plain order holds", lambda: settling(committer)["lag"]["turn"].lower() == leader)
 
 
 if __name__ == "__main__":
