@@ -25,7 +25,7 @@ nav:
   - Run a validator:
       - operate/run-a-validator.md
       - Set up: [operate/hardware.md, operate/home.md, operate/keys.md, operate/peers.md, operate/l1-endpoints.md,
-                 operate/services.md, operate/join.md, operate/follow.md]
+                 operate/services.md, operate/kubernetes.md, operate/join.md, operate/follow.md]
       - Keep it running: [operate/watch.md, operate/dashboard.md, operate/move.md, operate/pruning.md,
                           operate/large-state.md, operate/upgrade.md, operate/troubleshooting.md]
   - Local network: [start/local-network.md, start/tutorial.md, start/local-l1.md]

@@ -171,6 +171,7 @@ def files(build: pathlib.Path, prefix: str, manual: pathlib.Path) -> dict[str, F
         "share/tandem": copies(build, "portal.html", "tandem-viem-*.tgz") | copies(HERE, "apparmor.in"),
         "share/tandem/anvil": anvil_pin(),
         "share/tandem/scenarios": scenarios,
+        "share/tandem/chart": copies(HERE / "chart", "**/*"),
         "share/tandem/examples": copies(ROOT / "sdk/viem/examples", "payroll/*"),
         "share/tandem/sdk": kit(),
         "share/tandem/monitoring": copies(ROOT / "docs/monitoring", "*.yml", "*.json"),

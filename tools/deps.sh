@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Install what is missing, and say what.  Usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fuzz|fleet|dist|arm64|packaging|namespaces]   (default: test)
+# Install what is missing, and say what.  Usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fuzz|fleet|dist|arm64|packaging|containers|namespaces]   (default: test)
 #   run   what the programs are built and run with: `make testnet`, `make install`
 #   guest the cross compiler, without which `make install` has only the released guest image
 #   lint  what `make lint` runs        test  run and guest, and what else `make test` needs
@@ -10,6 +10,7 @@
 #   docs  mkdocs, for `make docs` and `make install`        diagrams  Graphviz
 #   dist  patchelf, for `make dist`        packaging  debootstrap and buildah, for `make installed-job dist-job`
 #   arm64  the cross compiler, for `make dist-arm64`        --libraries  only names the libraries of `run`
+#   containers  podman and its helpers, for `make pods-job compose-job`
 #   namespaces  ip and nft, for `make found-job`        fuzz  llvm-symbolizer, for `make fuzz`
 # Every requirement is probed by what it provides, so tools that did not come from a package count.
 set -u
@@ -101,9 +102,10 @@ case "${1:-test}" in
     arm64) wanted=$DIST$'\nclang-22|has_command clang-22\nbinutils-aarch64-linux-gnu|has_command aarch64-linux-gnu-ld\nqemu-user|has_command qemu-aarch64' ;;
     --libraries) grep -oE '^[a-z0-9-]+-dev' <<<"$RUN"; exit ;;
     packaging) wanted=$'debootstrap|has_command debootstrap\nbuildah|has_command buildah' ;;
+    containers) wanted=$'podman|has_command podman\nrunc|has_command runc\ncatatonit|has_command catatonit\nnetavark|[ -x /usr/lib/podman/netavark ]\naardvark-dns|[ -x /usr/lib/podman/aardvark-dns ]\niptables|[ -x /usr/sbin/iptables ]\npostgresql|has_postgres' ;;
     namespaces) wanted=$'iproute2|has_command ip\nnftables|has_command nft || has_command /usr/sbin/nft' ;;
     all) wanted=$LINT$'\n'$RUN$'\n'$TEST$'\n'$COQ$'\n'$ALL ;;
-    *) echo "usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fuzz|fleet|dist|arm64|packaging|namespaces]" >&2; exit 64 ;;
+    *) echo "usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fuzz|fleet|dist|arm64|packaging|containers|namespaces]" >&2; exit 64 ;;
 esac
 
 missing() {

@@ -5,11 +5,12 @@
 FROM debian:12-slim AS base
 
 FROM base AS packages
-# A checkout fetches its GCC, Python and Node.js with it.
+# A checkout fetches its GCC, Python and Node.js with it, and nvcc for the CUDA kernels.
 COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
 COPY . /src
 RUN mkdir /packages && cd /src && if [ -f meson.build ]; then \
-      apt-get update && apt-get install -y --no-install-recommends make git ca-certificates && make deb && cd build/deb; \
+      apt-get update && apt-get install -y --no-install-recommends make git ca-certificates \
+      && { [ "$(uname -m)" != x86_64 ] || tools/compilers.sh nvcc; } && make deb && cd build/deb; \
     fi && mv tandem*.deb /packages
 
 FROM base

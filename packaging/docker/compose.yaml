@@ -10,7 +10,10 @@ x-tandem: &tandem
     CREDENTIALS_DIRECTORY: /run/secrets
   # Not without end: a stored safety halt or a wrong configuration ends each start at once.
   restart: on-failure:10
-  stop_grace_period: 30s
+  # Process 1 would ignore a SIGTERM that comes before its handler.
+  init: true
+  # A node finishes the calls that have begun, and a worker waits a minute for a job store that hangs.
+  stop_grace_period: 100s
   read_only: true
   tmpfs: ["/tmp"]
   cap_drop: ["ALL"]

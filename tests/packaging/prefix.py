@@ -6,6 +6,9 @@ import sys
 from tests.lib.paths import ROOT
 from tools.lib.process import run
 
+CHART = ROOT / "packaging/chart"
+KUBERNETES = ROOT / "build-tools/kubernetes/bin"  # of tools/kubernetes.sh
+
 
 def stand_ins(folder):
     """Options that name the output of mkdocs in outline, so that no test here needs to build it."""

@@ -1,6 +1,7 @@
 """Bare Debian systems from debootstrap, and commands in them. All of it needs root."""
 import os
 import pathlib
+import zlib
 
 from tests.lib.paths import ROOT
 from tools.lib.process import run
@@ -13,12 +14,14 @@ PATIENCE_S = 3600
 PRIVATE = "unshare", "--mount"
 
 
-def bare_root(suite) -> pathlib.Path:
-    root, draft = ROOTS / suite, ROOTS / f"{suite}.new"
+def bare_root(suite, *packages) -> pathlib.Path:
+    name = f"{suite}-{zlib.crc32(repr(packages).encode()):x}" if packages else suite
+    root, draft = ROOTS / name, ROOTS / f"{name}.new"
+    more = [f"--include={','.join(packages)}"] if packages else []
     if not root.exists():
         ROOTS.mkdir(parents=True, exist_ok=True)
         run("rm", "-rf", "--one-file-system", draft)
-        run(*PRIVATE, "debootstrap", "--variant=minbase", suite, draft, timeout=PATIENCE_S)
+        run(*PRIVATE, "debootstrap", "--variant=minbase", *more, suite, draft, timeout=PATIENCE_S)
         draft.rename(root)
     return root
 
