@@ -69,7 +69,7 @@ workers:
 
 # The PostgreSQL through which a validator reaches workers.
 jobStore:
-  # A Secret whose key `password` is the database's.  Empty: no job store, and the validator proves nothing.
+  # A Secret whose key `password` is the database's.  Empty: no worker can reach this validator.
   secret: ""
   # Of a server of yours, without the password.  Empty: the release runs one.
   address: ""

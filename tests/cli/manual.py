@@ -81,7 +81,8 @@ def found(m):
     plain = [m["v1"], m["v2"], m["v3"]]
     remote = commands("found.md", "With a remote signer")
     founder.env |= {"FEE_VAULT": FEE_VAULT, "TREASURY": TREASURY, "GOVERNOR": GOVERNOR, "GATEKEEPER": GOVERNOR,
-                    "MEMBERS": ",".join(f"0x{256 + member:040x}" for member in range(12)), "CAPACITY": "5000000"}
+                    "MEMBERS": ",".join(f"0x{256 + member:040x}" for member in range(12)), "CAPACITY": "5000000",
+                    "LOAD": "1"}
     draft = founder.follow(*commands("found.md", "1. Make the draft"))
     fund(re.search(r"^deployer +(0x\w+)", draft, re.M)[1], 4 * 32 + 10 + 5)
     send_genesis(founder, *plain, signer)

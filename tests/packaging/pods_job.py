@@ -43,7 +43,7 @@ class Walk:
         self.env = {"L1": "http://l1.test:8545", "CHART": CHART, "IMAGE": podman.IMAGE, "POSTGRES": podman.POSTGRES,
                     "OWNER": OWNER, "FEE_VAULT": OWNER, "TREASURY": USER.address, "GOVERNOR": OWNER, "HOME": folder,
                     "GATEKEEPER": OWNER, "MEMBERS": ",".join(f"0x{256 + member:040x}" for member in range(12)),
-                    "CAPACITY": 5000000, "LOAD": 5}
+                    "CAPACITY": 5000000, "LOAD": 1}
         secret(folder / "password", "open\n")
 
     def shell(self, who, text, **options):

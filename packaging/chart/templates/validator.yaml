@@ -1,9 +1,8 @@
 {{- define "tandem.validatorContainer" -}}
 {{ include "tandem.container" .Values.image }}
 env:
-  {{- /* Without a job store no worker could get its jobs. */}}
-  {{- $defaults := .Values.jobStore.secret | empty | ternary (dict "prover.mode" "off") dict }}
-  {{- include "tandem.env" (list $ .Values.validator $defaults) | nindent 2 }}
+  {{- /* Proving stays on without a job store too, so that workers added later have the earlier witnesses. */}}
+  {{- include "tandem.env" (list $ .Values.validator dict) | nindent 2 }}
   {{- if .Values.jobStore.secret }}
   {{- include "tandem.jobStoreEnv" . | nindent 2 }}
   {{- end }}
