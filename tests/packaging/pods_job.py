@@ -12,8 +12,8 @@ import shutil
 
 from tests.lib.anvil import Anvil
 from tests.lib.counted import check, passed, say, skip_unless
+from tests.lib.machines import commands
 from tests.lib.paths import scratch, secret
-from tests.manual.sections import sections
 from tests.packaging import podman
 from tests.packaging.cluster import NETWORK, PROBE, Cluster, kubectl
 from tests.packaging.prefix import CHART
@@ -55,7 +55,7 @@ class Walk:
         return printed
 
     def follow(self, who, section, block=0):
-        return self.shell(who, sections()[f"operate/{section}"][block][1])
+        return self.shell(who, "\n".join(commands(*section.split("#"))[block]))
 
     def upgrade(self, who, settings):
         self.shell(who, f"helm upgrade $NAME $CHART --reuse-values {settings}")
