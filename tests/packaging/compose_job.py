@@ -50,9 +50,9 @@ def walk(folder):
 
     for path in (ROOT / "packaging/docker").glob("compose*.yaml"):
         shutil.copy(path, folder)
-    # A sandbox may not let it rise.
-    most = min(65536, resource.getrlimit(resource.RLIMIT_NOFILE)[1])
-    (folder / "compose.yaml").write_text((folder / "compose.yaml").read_text().replace("65536", str(most)))
+    # A sandbox may not let limits rise to the file's, or to podman's default for processes.
+    limits = f"nofile: {min(65536, resource.getrlimit(resource.RLIMIT_NOFILE)[1])}, nproc: 4096"
+    (folder / "compose.yaml").write_text((folder / "compose.yaml").read_text().replace("nofile: 65536", limits))
     (folder / ".env").write_text(f"OWNER={OWNER}\nJOBS_PASSWORD=open\nPOSTGRES_IMAGE={podman.POSTGRES}\n")
 
     compose("up", "-d")

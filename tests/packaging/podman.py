@@ -14,7 +14,7 @@ IMAGE, POSTGRES = "localhost/tandem", "localhost/postgres"
 SYSTEM_PATH = "/usr/sbin:/usr/bin"
 # Its default limits are above those that a sandbox may have.
 SETTINGS = """[containers]
-default_ulimits = []
+default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
 default_sysctls = []
 log_driver = "k8s-file"
 [engine]

@@ -172,7 +172,7 @@ class Walk:
             run("find", volume, "-mindepth", 1, "-delete")
             self.follow("v2", "kubernetes.md#Back up and restore", 1)
         self.until("a follower with an empty volume is ready", lambda: self.is_ready("public-follower-0"))
-        check("checked and restored" in self.cluster.pod("public-follower-0").prepared, "it has started from the backup")
+        check("checked and restored" in self.cluster.pod("public-follower-0").prepared, "it began with the backup")
 
     @contextlib.contextmanager
     def without_pod(self, name):
@@ -210,7 +210,7 @@ class Walk:
 
         self.until("v4 signs again", lambda: self.signs("v4"))
         with self.without_pod("v4-signer"):
-            self.shell("v4", f"rm {volume}/guard.db*; cp -a ../snapshot/guard.db* {volume}")  # as by a restore of blocks
+            self.shell("v4", f"rm {volume}/guard.db*; cp -a ../snapshot/guard.db* {volume}")  # as from blocks
         self.until("its node refuses that old guard", lambda: "guard is older" in self.ops("v4-peers-0", "/readyz")[1])
         with self.without_pod("v4-node") as node:
             run("find", node, "-mindepth", 1, "-delete")
