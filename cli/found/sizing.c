@@ -70,6 +70,15 @@ static uint64_t capacity_wanted(const struct node_genesis *g, double load)
     return more > least ? more : least;
 }
 
+/* Release 0.5 refuses the key, also in the file that it reads from L1. */
+static void omit_default_time(struct node_genesis *g)
+{
+    const uint64_t named_ms = g->proven_within_ms;
+    g->proven_within_ms = 0;
+    if (named_ms != 1000u * node_profile_proven_within_s(g))
+        g->proven_within_ms = named_ms;
+}
+
 /* The shortest batch must not hold up a withdrawal, or a transaction that is to be proven soon. */
 static void shorten_batches(const struct node_draft *d, struct node_genesis *g)
 {
@@ -95,6 +104,7 @@ static void interview(const struct node_draft *d, struct node_genesis *g,
                     "How soon must a withdrawal or any other transaction be proven?\n"
                     "Half the time takes twice the gas; the first 24 withdrawals of a day do not "
                     "wait [1h]: "));
+    omit_default_time(g);
     (void)snprintf(question, sizeof question,
                    "How many native units a second can one validator's provers sustain?\n"
                    "The sum of their benchmarks, as in docs/operate/capacity.md [%" PRIu64 "]: ",
@@ -118,6 +128,7 @@ struct node_sizing node_draft_size(const struct node_draft *d, struct node_genes
     if (needed && !has_target && g->proving_capacity == 0 && report->err == TD_OK &&
         !d->cli->json && isatty(STDIN_FILENO) == 1 && isatty(fileno(d->err)) == 1)
         interview(d, g, report, &s.load);
+    omit_default_time(g);
     shorten_batches(d, g);
     s.is_capacity_named = !needed || g->proving_capacity > 0;
     if (has_target)

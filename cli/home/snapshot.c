@@ -25,7 +25,7 @@ static const char USAGE[] =
     "usage: tandem snapshot make|load [--home DIR] FILE\n"
     "\n"
     "  make  write the state after a recent block to FILE, from the database of a node that runs;\n"
-    "        waits for the end of a batch, which usually comes within two minutes\n"
+    "        waits for the end of a batch, which can take an hour on an idle chain\n"
     "  load  check FILE against what a quorum signed, and fill a new database with it\n"
     "\n"
     "The home needs the chain's genesis.json.  Exit: 0 done; 1 no snapshot can be made now; 64\n"

@@ -102,7 +102,7 @@ class Draft(Case):
         for words, typed, within_ms, capacity in (
                 ([], b"\n\n 900000 \n", None, 900_000), ([], b"\n\n\n", None, 640_000),
                 ([], b" 100\n2h\n\n", 7_200_000, 2_850_800), (["--load", "100"], b"\n\n", None, 2_850_800),
-                (["--capacity", "700000"], b"", None, 700_000)):
+                (["--capacity", "700000", "--proven-within", "1h"], b"", None, 700_000)):
             os.write(master, typed)
             run(BINARY, *NEW, *L1, *words, cwd=self.folder, env=self.env, stdin=terminal, stderr=terminal)
             self.assertEqual(self.read("genesis.json").get("provenWithinMs"), within_ms)
