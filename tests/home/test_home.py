@@ -187,6 +187,12 @@ class Home(unittest.TestCase):
             self.expect(code, after_mounting(group, groups, "init"), "fsGroup" if code else "")
             self.assertEqual("others can look" in after_mounting(group, groups, "doctor").stdout, code != 0)
 
+    def test_mock_proofs_are_only_for_a_deployed_development_chain(self):
+        for development, code, text in ((False, 78, "only a development chain"), (True, 69, "not deployed there")):
+            self.genesis.write_text(json.dumps(GENESIS | {"development": development, "nativeLimit": 5000000}))
+            done = tandem("testnet", "mock", "--genesis", self.genesis, "--l1", f"http://{free_address()}")
+            self.expect(code, done, text)
+
     def test_open_permissions_are_77(self):
         self.init()
         self.expect(0, self.key())

@@ -54,6 +54,8 @@ class Service:
         until(message, heard)
 
     def stop(self):
+        while self.next(0.01):  # a full queue would drop its last message
+            pass
         self.process.terminate()
         self.expect("STOPPING=1")
         assert self.process.wait(DEADLINE_S) == 0, self.process.text()
