@@ -13,7 +13,9 @@
 
 struct claim {
     const struct bridge_entry *entry;
-    bool listed;  /* found without a hash, so any stranger may have sent it */
+    /* The token that was asked for, if it was found without a hash; any stranger may then have sent
+     * it.  Else NULL. */
+    const struct td_addr *listed;
     bool is_sure; /* that it is the one that was asked for, since L1 knows no transaction's hash */
     bool redirects;
     struct td_addr to; /* if it redirects */
@@ -56,8 +58,11 @@ static bool take_order(struct l1_session *s, struct claim *c, const json_t *answ
         return false;
     const struct td_hash id = node_order_id(&c->order);
     c->escrow = node_order_escrow(&c->advance, &id);
-    return (td_addr_eq(&c->escrow, paid) || session_bad_answer(s, METHOD)) &&
-           (c->listed || bridge_need_pinned(s, NODE_PINNED_ADVANCE, s->l1, "L1"));
+    /* Anybody can fill an order of their own invention, in a token without worth. */
+    const bool is_its = td_addr_eq(&c->escrow, paid) && c->order.source == s->chain_id &&
+                        td_addr_eq(&c->order.token, &c->asset.token);
+    return (is_its || session_bad_answer(s, METHOD)) &&
+           (c->listed != NULL || bridge_need_pinned(s, NODE_PINNED_ADVANCE, s->l1, "L1"));
 }
 
 static bool describe(struct l1_session *s, struct claim *c, const json_t *answer)
@@ -86,6 +91,10 @@ static bool describe(struct l1_session *s, struct claim *c, const json_t *answer
         to = c->order.recipient;
         value = bridge_order_net(&c->order);
     }
+    /* A node could list strangers' withdrawals, for whose claims the sender would pay. */
+    if (c->listed != NULL &&
+        (!td_addr_eq(&to, &s->account) || !td_addr_eq(&c->asset.token, c->listed)))
+        return session_bad_answer(s, METHOD "s");
     if (c->redirects)
         to = c->to;
     bridge_asset_put(c->report, &c->asset, &value);
@@ -326,8 +335,9 @@ static bool find_due(struct l1_session *s, struct claim *c, bool *filled)
     if (!*filled)
         return true;
     td_addr_print(filler, &record.payee);
-    bridge_put_outcome(c->report, c->is_sure, "filled");
-    bridge_say_outcome(s, c->is_sure,
+    /* A fill names no withdrawal, so it could be an older one's. */
+    bridge_put_outcome(c->report, bridge_trusts_nodes(s), "filled");
+    bridge_say_outcome(s, bridge_trusts_nodes(s),
                        "the filler %s has paid the recipient %s, so the withdrawal is the filler's",
                        filler, bridge_amount_print(amount, &c->asset, &net));
     if (c->redirects)
@@ -405,11 +415,11 @@ static bool attempt(struct l1_session *s, struct claim *c)
 }
 
 static bool collect(struct l1_session *s, const char *params, const struct bridge_entry *entry,
-                    bool listed)
+                    const struct td_addr *listed)
 {
     struct claim c = {.entry = entry,
                       .listed = listed,
-                      .is_sure = listed || entry != NULL || bridge_trusts_nodes(s),
+                      .is_sure = listed != NULL || entry != NULL || bridge_trusts_nodes(s),
                       .redirects = bridge_options(s)->to != NULL,
                       .report = json_object()};
     if (json_array_append_new(json_object_get(s->result, "claims"), c.report) != 0)
@@ -422,7 +432,7 @@ static bool collect(struct l1_session *s, const char *params, const struct bridg
         uint8_t byte;
         size_t code_bytes = SIZE_MAX;
         c.awaited[0] = '\0';
-        if (first && listed && c.has_order &&
+        if (first && listed != NULL && c.has_order &&
             !bridge_read_code(s, s->l1, &c.advance, &byte, 1, &code_bytes))
             return false;
         if (code_bytes == 0)
@@ -450,7 +460,7 @@ static bool collect(struct l1_session *s, const char *params, const struct bridg
 
 bool bridge_collect(struct l1_session *s, const char *params, const struct bridge_entry *entry)
 {
-    return collect(s, params, entry, false);
+    return collect(s, params, entry, NULL);
 }
 
 /* ---- which messages */
@@ -534,7 +544,7 @@ static bool claim_listed(struct l1_session *s, const json_t *item, void *ctx)
              batch, index);
     return is_spent(s, node_l1_final(&s->cli->config), batch, index, &paid) &&
            (!bridge_order_read(&order, item) || is_order_paid(s, &order, paid, &paid)) &&
-           (paid || collect(s, params, NULL, true));
+           (paid || collect(s, params, NULL, wanted));
 }
 
 /* Whether the node lacks the last batch that L1 has proven, or has another of that number, as after

@@ -372,6 +372,12 @@ class Walk(unittest.TestCase):
         for lie in {"amount": hex(50 * ETHER)}, {"to": heir}, {"type": "token", "token": a.token}:
             liar = self.node_that_says("tandem_getWithdrawal", a.l2("tandem_getWithdrawal", self.standard) | lie)
             self.refuses("makes no sense", "claim", self.standard, code=69, rpc=liar)
+        due, paid = (a.l2("tandem_getWithdrawal", tx) for tx in (self.standard, self.filled_withdrawal))
+        liar = self.node_that_says("tandem_getWithdrawals", {"withdrawals": [due]})
+        strangers = a.start("bridge", "claim", *self.other.flags(), "--rpc", liar)
+        self.assertIn("makes no sense", strangers.result(69)["error"])
+        liar = self.node_that_says("tandem_getWithdrawal", paid | {"type": "token", "token": a.token, "proof": None})
+        self.refuses("makes no sense", "claim", self.filled_withdrawal, code=69, rpc=liar)
         self.assertEqual(self.other.run("bridge", "claim", self.plain, "--to", heir, code=1)["revert"],
                          "NotTheRecipient")
         self.assertEqual(claim(self.other, self.plain), [2 * ETHER])
