@@ -14,6 +14,7 @@
 #include "common/exit_codes.h"
 #include "common/keys/group.h"
 #include "consensus/guard.h"
+#include "node/signer/halt.h"
 #include "node/signer/home.h"
 #include "storage/guard.h"
 
@@ -133,6 +134,11 @@ static void check_guard(struct doctor *d)
     }
     const struct store_guard_identity identity = {d->key.addr, d->genesis->genesis_hash};
     node_home_guard_path(path, &d->cli);
+    /* A node's halt is found with its database. */
+    if (d->signer && node_halt_check(path, why.text, sizeof why.text) != NODE_EXIT_OK) {
+        doctor_say(d, "sign guard", DOCTOR_FAIL, "%s", why.text);
+        return;
+    }
     enum td_error e = store_guard_inspect(&store, path, &identity, &why);
     if (e == TD_OK && (e = node_home_guard_check(path, &why)) != TD_OK)
         store_guard_close(store);

@@ -34,7 +34,7 @@ struct shell_remote {
     struct node_blob *sent[CERTIFICATES];      /* what the signer has from this connection */
     struct node_blob *inherited[CERTIFICATES]; /* the signer's, until the core is in their epoch */
     uint64_t inherited_epoch;
-    struct event *inherit;
+    struct event *inherit, *reattach;
     struct shell_yield yield;
     struct event *yield_timer;
     _Alignas(16) uint8_t arena[BFT_DECODE_ARENA_BYTES];
@@ -265,17 +265,24 @@ static void on_probed(void *ctx, const struct node_signer_answer *answer)
     r->takes_batches = node_signer_takes_batches(r->s->o.log, answer);
 }
 
+static bool ask_to_attach(struct shell_remote *r)
+{
+    const struct node_shell *s = r->s;
+    struct node_signer_request request = {.kind = NODE_SIGNER_ATTACH,
+                                          .port = s->o.net.self.port,
+                                          .era = s->o.genesis->era.start.number};
+    memcpy(request.host, s->o.net.self.host, sizeof request.host);
+    return node_signer_client_ask(r->client, &request, on_attached, r);
+}
+
 static void on_identified(void *ctx, const struct node_signer_answer *identity)
 {
     struct shell_remote *r = ctx;
     const struct node_shell *s = r->s;
-    struct node_signer_request request = {.kind = NODE_SIGNER_ATTACH, .port = s->o.net.self.port};
     const struct node_signer_request probe = {.kind = NODE_SIGNER_PROBE,
                                               .genesis = s->o.genesis->genesis_hash};
     /* On a halted chain nothing is written, so no write would have noticed. */
     const bool has_room = !shell_disk_full(s) && shell_disk_has_room(s);
-    request.era = s->o.genesis->era.start.number;
-    memcpy(request.host, s->o.net.self.host, sizeof request.host);
     if (td_addr_is_zero(&s->self))
         learn_address(r, &identity->validator);
     else if (!td_addr_eq(&s->self, &identity->validator))
@@ -290,8 +297,7 @@ static void on_identified(void *ctx, const struct node_signer_answer *identity)
     else if (!has_room)
         report(r, NO_ROOM);
     else if (!r->attached && !r->attaching && shell_mono(s) >= r->yield.barred_until_ns)
-        r->attaching = node_signer_client_ask(r->client, &probe, on_probed, r) &&
-                       node_signer_client_ask(r->client, &request, on_attached, r);
+        r->attaching = node_signer_client_ask(r->client, &probe, on_probed, r) && ask_to_attach(r);
 }
 
 static void on_lost(void *ctx, const char *why)
@@ -309,13 +315,28 @@ static void on_lost(void *ctx, const char *why)
     notify_core(s, NULL);
 }
 
+/* The core has met a message of its key that it does not know, and judges it by the next guard. The
+ * connection stays: a standby that took its place would sign on, and never judge that message. */
+static void on_reattach(evutil_socket_t, short, void *arg)
+{
+    struct shell_remote *r = arg;
+    if (!r->attached || !r->s->view.detached)
+        return;
+    report(r, "a message of this key came from elsewhere");
+    drop_held(r);
+    r->attached = false;
+    r->losses++;
+    p2p_net_set_self(r->s->net, &r->s->o.net.self, false);
+    r->attaching = ask_to_attach(r);
+}
+
 void shell_remote_stepped(struct node_shell *s)
 {
     struct shell_remote *r = s->remote;
     if (r == NULL)
         return;
     if (r->attached && s->view.detached)
-        node_signer_client_drop(r->client, "a message of this key came from elsewhere");
+        event_active(r->reattach, EV_TIMEOUT, 0);
     if (inheritance_due(r))
         event_active(r->inherit, EV_TIMEOUT, 0);
 }
@@ -377,6 +398,8 @@ static void on_signed(void *ctx, const struct node_signer_answer *answer)
     /* The signer works in order, so the time behind earlier requests is theirs. */
     const int64_t began_ns = job->sent_ns > r->answered_ns ? job->sent_ns : r->answered_ns;
     free(job);
+    if (r->s->view.detached) /* the core has forgotten the request */
+        answer = NULL;
     if (answer != NULL && answer->kind == NODE_SIGNER_SIGNATURE &&
         is_signed(r->s, &local->u.msg, &answer->signature)) {
         r->answered_ns = shell_mono(r->s);
@@ -541,6 +564,7 @@ bool shell_remote_start(struct node_shell *s)
     r->held_end = &r->held;
     describe(r, "not connected yet");
     r->inherit = event_new(s->o.base, -1, 0, on_inherit, r);
+    r->reattach = event_new(s->o.base, -1, 0, on_reattach, r);
     r->client = node_signer_client_new(
         &(struct node_signer_client_options){.base = s->o.base,
                                              .signer = s->o.remote->signer,
@@ -551,7 +575,8 @@ bool shell_remote_start(struct node_shell *s)
                                              .identified = on_identified,
                                              .lost = on_lost});
     r->yield_timer = event_new(s->o.base, -1, EV_PERSIST, on_yield_timer, r);
-    return r->inherit != NULL && r->client != NULL && r->yield_timer != NULL &&
+    return r->inherit != NULL && r->reattach != NULL && r->client != NULL &&
+           r->yield_timer != NULL &&
            (!s->o.remote->yields ||
             event_add(r->yield_timer, &(struct timeval){.tv_usec = YIELD_POLL_US}) == 0);
 }
@@ -565,6 +590,8 @@ void shell_remote_free(struct node_shell *s)
     drop_held(r);
     if (r->inherit != NULL)
         event_free(r->inherit);
+    if (r->reattach != NULL)
+        event_free(r->reattach);
     if (r->yield_timer != NULL)
         event_free(r->yield_timer);
     for (uint32_t i = 0; i < CERTIFICATES; i++) {

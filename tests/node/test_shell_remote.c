@@ -244,10 +244,8 @@ Test(shell_remote, a_signer_that_lost_its_guard_gets_nothing_to_sign)
 }
 
 /* An attestation of node 0's key, far ahead, arrives as from a peer. */
-static void meet_own_message(bool by_the_signer)
+static void send_own_message(bool by_the_signer)
 {
-    start(2, true);
-    grow(1, 3);
     struct bft_msg m = {.kind = BFT_MSG_ATTEST};
     m.u.attest.fields.height = status_of(0).view.attested_height + 15u;
     m.u.attest.signer = status_of(0).view.signer;
@@ -257,7 +255,25 @@ static void meet_own_message(bool by_the_signer)
     shell_step(bed.node[0].shell,
                &(struct bft_event){.kind = BFT_EV_MESSAGE, .peer = BFT_NO_PEER, .u.msg = &m});
     cr_expect(status_of(0).view.detached);
+}
+
+static void meet_own_message(bool by_the_signer)
+{
+    start(2, true);
+    grow(1, 3);
+    send_own_message(by_the_signer);
     SHELL_BED_UNTIL(&bed, 20, !status_of(0).view.detached);
+}
+
+Test(shell_remote, the_signer_is_never_free_for_a_standby_while_a_message_is_judged)
+{
+    start(2, true);
+    grow(1, 3);
+    /* Whoever connects from now on is a stranger, so only the old connection can attach. */
+    signer.nodes[0][0] ^= 1u;
+    send_own_message(false);
+    SHELL_BED_UNTIL(&bed, 20, !status_of(0).view.detached || says(0, "is not in the signer's"));
+    cr_expect_eq(node_shell_exit_code(bed.node[0].shell), NODE_EXIT_SAFETY_HALT);
 }
 
 Test(shell_remote, what_the_signer_signed_for_another_node_is_no_doppelganger)
