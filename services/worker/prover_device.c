@@ -319,6 +319,12 @@ static int supervise(struct family *f)
             if (waitpid(child->pid, &status, WNOHANG) != child->pid)
                 continue;
             child->pid = 0;
+            if (WIFSIGNALED(status) && code_of(status) != NODE_EXIT_OK)
+                return prover_fail(f->c, code_of(status), "a GPU's worker has died of signal %d%s",
+                                   WTERMSIG(status),
+                                   WTERMSIG(status) == SIGKILL
+                                       ? "; if memory ran out, lower prover.in_flight"
+                                       : "");
             if (!wants_successor(status))
                 return code_of(status);
             child->plain_kernels = WEXITSTATUS(status) == WORK_AGAIN_PLAIN;

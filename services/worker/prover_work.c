@@ -58,6 +58,9 @@ struct crew {
     pthread_mutex_t idle_lock; /* of the next two */
     bool is_watching, is_called;
     pthread_cond_t called;
+    /* One connection renews all leases: a server allows few, and a renewal is short. */
+    pthread_mutex_t heartbeat_lock;
+    struct store_jobs *heartbeats;
     struct worker *workers;  /* [count] */
     _Atomic uint64_t fed_ms; /* when the watchdog last heard of all of them */
 };
@@ -71,7 +74,7 @@ struct worker {
     struct store_device device;
     bool reported; /* the store has it */
     struct node_worker *c;
-    struct store_jobs *jobs, *heartbeats; /* a connection for each thread */
+    struct store_jobs *jobs;
     struct store_job job;
     uint32_t failures_max;
     uint64_t lease_ms;
@@ -174,10 +177,13 @@ static void *keep_lease(void *self)
         const struct store_job *job = &k->worker->job;
         if (monotonic_ms() > atomic_load(&k->worker->last_sign_ms) + STALL_LEASES * lease_ms)
             continue;
+        struct crew *crew = k->worker->crew;
+        pthread_mutex_lock(&crew->heartbeat_lock);
         /* Any other failure may pass; if not, the lease runs out, and the next time says so. */
-        if (store_jobs_renew(k->worker->heartbeats, job->id, job->attempt,
-                             prover_now_ms() + lease_ms, &error) == TD_E_NOTFOUND)
+        if (store_jobs_renew(crew->heartbeats, job->id, job->attempt, prover_now_ms() + lease_ms,
+                             &error) == TD_E_NOTFOUND)
             atomic_store(&k->worker->lost, true);
+        pthread_mutex_unlock(&crew->heartbeat_lock);
     }
     pthread_mutex_unlock(&k->lock);
     return NULL;
@@ -464,15 +470,27 @@ static uint32_t wrap_capabilities_of(const struct node_worker *c)
 
 static int open_store(struct worker *w)
 {
-    store_jobs_close(w->heartbeats);
     store_jobs_close(w->jobs);
-    w->heartbeats = NULL;
     w->reported = false;
     const int code = prover_store_open(w->c, true, &w->jobs);
     if (code != NODE_EXIT_OK)
         return code;
     store_jobs_offer(w->jobs, NODE_JOB_GUEST_4 | wrap_capabilities_of(w->c));
-    return prover_store_open(w->c, false, &w->heartbeats);
+    return NODE_EXIT_OK;
+}
+
+/* After a failure the old connection stays, since other workers may be using it. */
+static int open_heartbeats(struct crew *crew, struct node_worker *c)
+{
+    struct store_jobs *opened;
+    const int code = prover_store_open(c, false, &opened);
+    if (code != NODE_EXIT_OK)
+        return code;
+    pthread_mutex_lock(&crew->heartbeat_lock);
+    store_jobs_close(crew->heartbeats);
+    crew->heartbeats = opened;
+    pthread_mutex_unlock(&crew->heartbeat_lock);
+    return NODE_EXIT_OK;
 }
 
 /* Takes jobs until it is not needed, or the store fails.  *has_served: the store answered once. */
@@ -521,7 +539,8 @@ static void *work(void *self)
 
     while ((err = serve(w, &has_served, &error)) == TD_E_RANGE && has_served) {
         (void)try_again(w, TD_E_BUSY, &error);
-        if ((w->code = open_store(w)) != NODE_EXIT_OK)
+        if ((w->code = open_store(w)) != NODE_EXIT_OK ||
+            (w->code = open_heartbeats(w->crew, w->c)) != NODE_EXIT_OK)
             break;
     }
     if (err != TD_OK && w->code == NODE_EXIT_OK)
@@ -598,6 +617,7 @@ int prover_work(struct node_worker *c)
         return code;
     struct crew crew = {.count = prover_in_flight(c),
                         .lock = PTHREAD_MUTEX_INITIALIZER,
+                        .heartbeat_lock = PTHREAD_MUTEX_INITIALIZER,
                         .idle_lock = PTHREAD_MUTEX_INITIALIZER};
     struct worker *workers = calloc(crew.count, sizeof *workers);
     if (workers == NULL)
@@ -613,11 +633,12 @@ int prover_work(struct node_worker *c)
         code = equip(&workers[i]);
     }
     if (code == NODE_EXIT_OK)
+        code = open_heartbeats(&crew, c);
+    if (code == NODE_EXIT_OK)
         code = work_together(workers, crew.count);
-    for (uint32_t i = 0; i < crew.count; i++) {
-        store_jobs_close(workers[i].heartbeats);
+    store_jobs_close(crew.heartbeats);
+    for (uint32_t i = 0; i < crew.count; i++)
         store_jobs_close(workers[i].jobs);
-    }
     for (size_t i = 0; i < NODE_GUEST_COUNT; i++)
         prover_programs_close(crew.programs[i]);
     pthread_cond_destroy(&crew.called);
