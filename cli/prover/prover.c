@@ -575,15 +575,16 @@ struct command {
     const char *words, *about;
 };
 
-#define COMMON_FLAGS 6u
+#define COMMON_FLAGS 4u
+#define SETS "--set --setup "
 #define ONCHAIN "--onchain --verifier --l1 --sender"
 
 static const struct command COMMANDS[] = {
-    {"run", run, 1, 1, "--out --wrap " ONCHAIN,
+    {"run", run, 1, 1, SETS "--out --wrap " ONCHAIN,
      "INPUT [--elf IMAGE] [--out FILE] [--onchain --verifier ADDRESS …]",
      "prove what the guest program does with the bytes of INPUT, segment by segment.  --onchain:\n"
      "      INPUT is a block's witness, and this is `final` and `verify --onchain` in one"},
-    {"verify", verify, 1, 1, ONCHAIN,
+    {"verify", verify, 1, 1, SETS ONCHAIN,
      "PROOF [--elf IMAGE] [--onchain --verifier ADDRESS [--l1 URL] [--sender FILE]]",
      "check PROOF and print the output that it shows"},
     {"inspect", inspect, 1, 1, "", "PROOF", "what PROOF says of itself, unchecked"},
@@ -596,27 +597,27 @@ static const struct command COMMANDS[] = {
      "test and measure a GPU in a few minutes, and write a report.  The parts are card,\n"
      "      self-check, plain, proof, kernels, transfers, erc20, swaps, latency, profile and\n"
      "      network; and, only if it is named, sanitizer"},
-    {"final", prover_final, 1, 1, "--out --wrap " ONCHAIN,
+    {"final", prover_final, 1, 1, SETS "--out --wrap " ONCHAIN,
      "WITNESS [--out FILE] [--wrap [--setup FILE]]",
      "prove a witness for L1: its segments, their aggregation and the final proof"},
     {"batch", batch, 1, NODE_CLI_WORDS_MAX, "", "WITNESS…",
      "add the jobs for one proof for L1 of several runs, each of which begins where the one\n"
      "      before ended: `tandem exec block --each --witness` writes them"},
     {"add", add, 1, 1, "", "INPUT [--elf IMAGE]", "add a job: the proof that `run` makes"},
-    {"work", work, 0, 0, "--name --lease --listen",
+    {"work", work, 0, 0, "--name --lease --listen --setup",
      "[--elf IMAGE] [--name NAME] [--lease TIME] [--listen HOST:PORT]",
      "be a worker for the jobs in HOME/data/jobs.db or at prover.queue, until told to stop"},
     {"list", list, 0, 0, "", "", "the jobs, who works on them, and how long it will take"},
     {"fleet", fleet, 1, 1, "", "status [--json] | serve [--ops.listen HOST:PORT]",
      "workers, jobs and throughput: shown once, or served to Prometheus"},
-    {"get", get, 1, 1, "--out", "JOB --out FILE [--elf IMAGE]",
+    {"get", get, 1, 1, SETS "--out", "JOB --out FILE [--elf IMAGE]",
      "verify a finished job's proof and take it out"},
     {"retry", retry, 1, 1, "", "JOB", "try a job again that failed"},
-    {"keys", keys, 0, 0, "--out --wrap", "[--elf IMAGE | --wrap | --setup FILE]",
+    {"keys", keys, 0, 0, SETS "--out --wrap", "[--elf IMAGE | --wrap | --setup FILE]",
      "program identities, verifying keys and W, as L1 pins them; or the key of one image"},
-    {"contract", prover_contract, 0, 0, "--out", "--out FILE",
+    {"contract", prover_contract, 0, 0, "--out --set", "--out FILE",
      "the verifying key as the contract on L1 wants it"},
-    {"setup", prover_setup, 1, 2, "--out", "check [FILE] | make FILE",
+    {"setup", prover_setup, 1, 2, "--out --setup", "check [FILE] | make FILE",
      "check the set-up of pairing proofs; or write the development one, for tests"},
     {"security", prover_security, 0, 0, "", "",
      "bits that are proven of each parameter set, round by round"},
@@ -660,8 +661,8 @@ static int dispatch(struct prover_command *c, const struct command *command, int
     char name[32], *usage = usage_of(command);
     struct node_cli_flag flags[] = {
         {.name = "--elf", .value = &c->elf_path},      {.name = "--guest", .value = &c->guest},
-        {.name = "--set", .value = &c->set_name},      {.name = "--threads", .value = &c->threads},
-        {.name = "--setup", .value = &c->setup_name},  {.name = "--device", .value = &c->device},
+        {.name = "--threads", .value = &c->threads},   {.name = "--device", .value = &c->device},
+        {.name = "--set", .value = &c->set_name},      {.name = "--setup", .value = &c->setup_name},
         {.name = "--out", .value = &c->file},          {.name = "--l1", .value = &c->l1},
         {.name = "--verifier", .value = &c->verifier}, {.name = "--sender", .value = &c->sender},
         {.name = "--name", .value = &c->worker},       {.name = "--lease", .value = &c->lease},
@@ -689,6 +690,11 @@ static int dispatch(struct prover_command *c, const struct command *command, int
         prv_set_named(c->set_name) == NULL)
         code = node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
                              "--set is B, S, F or O, not \"%.20s\"", c->set_name);
+    /* Else it would make a hash proof, which costs L1 ten times the gas. */
+    if (code == NODE_EXIT_OK && !c->cli.help && c->setup_name != NULL && !c->wrap &&
+        (command->run == run || command->run == prover_final))
+        code =
+            node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "--setup is for a proof with --wrap");
     if (code == NODE_EXIT_OK && !c->cli.help)
         code = configure(c);
     if (code == NODE_EXIT_OK && !c->cli.help)

@@ -17,7 +17,7 @@
 #define PORT_DEFAULT 8545u   /* where test tools look */
 #define ACCOUNTS_DEFAULT 20u /* as Hardhat has */
 #define CONNECTIONS_MAX 4096u
-#define BODY_BYTES ((uint64_t)64 << 20)
+#define BODY_BYTES ((uint64_t)257 << 20) /* loadState takes whatever dumpState answers */
 
 static const char USAGE[] =
     "usage: tandem dev [--port N] [--fork URL [--fork-block N]] [OPTION]…\n"

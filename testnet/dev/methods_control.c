@@ -319,6 +319,14 @@ static void rollback(struct node_rpc_call *c)
         dev_answer_done(c, dev_rollback(d, head - depth));
 }
 
+static void reset_modes(struct dev *d)
+{
+    d->automine = true;
+    d->mining_ms = 0;
+    d->impersonates_all = false;
+    (void)event_del(d->timer);
+}
+
 /* The argument is {forking: {jsonRpcUrl, blockNumber}}; what it leaves out is as at the start. */
 static void reset(struct node_rpc_call *c)
 {
@@ -342,6 +350,8 @@ static void reset(struct node_rpc_call *c)
                      "want the URL of a chain to fork");
     else if (!dev_restart(d, &origin, why))
         node_rpc_fail(c, NODE_RPC_SERVER, "%s", why);
+    else if (dev_called_as(c, "hardhat_")) /* anvil keeps them */
+        reset_modes(d);
     dev_answer_done(c, TD_OK);
 }
 

@@ -258,7 +258,8 @@ class Guard(Case):
         self.start("v", ops).stop()
         self.write("v/guard.db.halt", "T1004 conflicting certificates")
         self.assertEqual(self.assertExit(80, "guard", "export", "--home", "v", says="halted for safety").stdout, "")
-        self.assertExit(80, "signer", "--home", "v", f"--signer.nodes={'ab' * 32}", says="halted for safety")
+        for code, command in (80, "signer"), (1, "doctor"):
+            self.assertExit(code, command, "--home", "v", f"--signer.nodes={'ab' * 32}", says="halted for safety")
         (self.folder / "v/guard.db.halt").unlink()
         self.write("guard.json", self.assertExit(0, "guard", "export", "--home", "v").stdout)
         self.assertExit(1, "doctor", "--home", "v", says="has been exported")
@@ -312,7 +313,8 @@ class Typed(Case):
         for *words, flag in (("l1", "upgrade", "--governor"), ("l1", "upgrade", "--admission"),
                              ("l1", "deploy", "--owner"), ("l1", "deploy", "--wait"), ("l1", "verify", "--council"),
                              ("l1", "register", "--sender"), ("l1", "status", "--fund"), ("l1", "account", "--l1"),
-                             ("prover", "get", "1", "--verifier"), ("prover", "add", "input", "--out")):
+                             ("prover", "get", "1", "--verifier"), ("prover", "add", "input", "--out"),
+                             ("prover", "work", "--set"), ("prover", "batch", "input", "--setup")):
             self.assertExit(64, *words, flag, BOB, says=f'unknown option "{flag}"')
         self.assertExit(64, "testnet", "fault", "pause", "n1", "--for", "10s", says="pause takes no --for")
 
@@ -325,6 +327,7 @@ class Typed(Case):
         for words in ("config show", "config check", "db check", "snapshot make file", "guard new", "guard import -",
                       "l1 account", "prover list", "testnet down", "testnet fault clear 1", "attest", f"fill {first}"):
             self.assertExit(64, *words.split(), "--json", says="no result in JSON")
+        self.assertExit(64, "prover", "final", "input", "--setup", "development", says="for a proof with")
         self.assertExit(64, "fill", "list", "--l1", first, says="list takes no --l1")
         self.assertExit(64, "l1", "account", "--sender-password-file", "password", says="needs --sender")
 

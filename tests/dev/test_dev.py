@@ -342,6 +342,10 @@ class Forks(Case):
         self.assertEqual(other("eth_getCode", note, "latest"), NOTE)
         other("anvil_reset", {"forking": {"blockNumber": None}})  # as viem sends it
         self.assertEqual((other.height(), other("eth_getCode", note, "latest")), (0, "0x"))
+        for method, mines in ("anvil_reset", False), ("hardhat_reset", True):
+            other("evm_setIntervalMining", 60_000)
+            other(method)
+            self.assertEqual([other("anvil_getAutomine"), other("anvil_getIntervalMining") is None], [mines] * 2)
 
     def test_the_forked_chain_goes_away(self):
         with Dev(TANDEM) as gone:
