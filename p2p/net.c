@@ -595,6 +595,7 @@ bool p2p_peer_info(const struct p2p_net *net, uint32_t peer, struct p2p_peer_inf
     if (c == NULL)
         return false;
     *out = c->info;
+    out->is_member = p2p_is_member(net, &c->info.validator);
     out->score = p2p_score_now(c->info.score, c->score_ns, p2p_now(net));
     return true;
 }

@@ -51,7 +51,8 @@
 #define P2P_NO_HOST "none.invalid"
 
 /* What a node offers besides blocks.  Nobody checks the claim. */
-#define P2P_SERVICE_PROVER 1u /* it has workers, and takes turns to prove */
+#define P2P_SERVICE_PROVER 1u  /* it has workers, and takes turns to prove */
+#define P2P_SERVICE_LACKING 2u /* it lacks unproven blocks, and waits for their proof */
 
 enum p2p_class { P2P_CONSENSUS, P2P_BLOCKS, P2P_TX, P2P_CLASSES };
 
@@ -105,6 +106,7 @@ struct p2p_peer_info {
     char host[P2P_HOST_BYTES_MAX + 1u]; /* the far end's address as connected */
     uint16_t port;
     bool outgoing;
+    bool is_member;            /* as the events' `is_member` says; only from p2p_peer_info */
     bool knows_services;       /* its release can tell them, as its first ping has shown */
     uint8_t services;          /* P2P_SERVICE_* bits, as it last claimed */
     uint64_t since_ns, rtt_ns; /* rtt 0: not measured yet */

@@ -29,16 +29,18 @@ int node_claims_put(const char *dir, const struct node_claims *claims)
     return td_file_commit(&draft, TD_FILE_UNSYNCED);
 }
 
-struct bft_bitmap node_claims_provers(const char *dir, const struct bft_set *set,
-                                      const struct td_addr *self)
+struct node_claims_summary node_claims_read(const char *dir, const struct bft_set *set,
+                                            const struct td_addr *self)
 {
     char path[PATH_MAX];
-    struct bft_bitmap provers = {};
+    struct node_claims_summary plain = {.unsure_turns = set->count > 0 ? set->count - 1u : 0};
+    struct bft_bitmap provers = {}, unknown = {};
+    bool is_lacking = false;
     struct td_reader r;
     size_t len;
     uint8_t *bytes = td_file_read(path_of(path, dir), (size_t)NODE_CLAIMS_MAX * ENTRY_BYTES, &len);
     if (bytes == NULL)
-        return provers;
+        return plain;
     const uint16_t own = self != NULL ? bft_set_find(set, self) : BFT_NO_SIGNER;
     bool is_claimed = own != BFT_NO_SIGNER;
     if (is_claimed)
@@ -49,12 +51,19 @@ struct bft_bitmap node_claims_provers(const char *dir, const struct bft_set *set
         td_get_addr(&r, &validator);
         const uint8_t claim = td_get_u8(&r);
         const uint16_t member = bft_set_find(set, &validator);
-        if (member == BFT_NO_SIGNER)
+        is_lacking |= claim == NODE_CLAIM_LACKING;
+        if (member == BFT_NO_SIGNER || claim == NODE_CLAIM_LACKING)
             continue;
         bft_bitmap_add(&provers, member);
-        is_claimed |= claim == NODE_CLAIM_WORKERS;
+        if (claim == NODE_CLAIM_WORKERS)
+            is_claimed = true;
+        else
+            bft_bitmap_add(&unknown, member);
     }
     const bool is_whole = td_reader_finish(&r) == TD_OK;
     free(bytes);
-    return is_whole && is_claimed ? provers : (struct bft_bitmap){};
+    plain.is_lacking = is_whole && is_lacking;
+    return is_whole && is_claimed
+               ? (struct node_claims_summary){provers, bft_bitmap_count(&unknown), is_lacking}
+               : plain;
 }

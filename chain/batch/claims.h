@@ -1,10 +1,12 @@
-/* Which of a node's peers have workers, on the way from the node to `tandem settle`.  [P-14.23]
+/* Which of a node's peers have workers or need a proof, on the way from the node to `tandem
+ * settle`.  [P-14.23]
  *
  *     DIR/claims    for each listed peer: validator 20 | enum node_claim 1
  *
  * 1. A validator that is not listed has no workers, or is not connected.
- * 2. The file decides only who begins a proof first.  A stale or damaged one can make two
- *    validators prove the same batches, and never makes one with workers wait longer than none. */
+ * 2. The file decides only when a proof begins, and who is first.  A stale or damaged one can make
+ *    two validators prove the same batches, and never makes one with workers wait longer than none.
+ */
 #pragma once
 
 #include "consensus/validators.h"
@@ -15,6 +17,7 @@
 enum node_claim {
     NODE_CLAIM_UNKNOWN, /* the peer's release cannot say */
     NODE_CLAIM_WORKERS,
+    NODE_CLAIM_LACKING, /* unproven blocks, so it votes for no transactions [P-7.7] */
 };
 
 struct node_claims {
@@ -28,8 +31,16 @@ struct node_claims {
 /* Returns 0, or -1 with errno.  It is not synced, since each start of the node writes it anew. */
 int node_claims_put(const char *dir, const struct node_claims *claims);
 
-/* Returns the members of `set` who take the first turns to prove: those who claim workers, and
- * those who cannot say.  `self` counts as claiming unless it is NULL.  It is empty if no member
- * claims any, and if the file is missing or damaged. */
-struct bft_bitmap node_claims_provers(const char *dir, const struct bft_set *set,
-                                      const struct td_addr *self);
+struct node_claims_summary {
+    /* The members who take the first turns to prove: those who claim workers, and those who cannot
+     * say.  It is empty if no member claims any. */
+    struct bft_bitmap provers;
+    /* Turns that can come before that of a prover, and whose members claim no workers. */
+    uint32_t unsure_turns;
+    bool is_lacking; /* any listed peer, since it may have joined after `set` */
+};
+
+/* `self` counts as claiming workers unless it is NULL.  With a missing or damaged file, nobody
+ * does. */
+struct node_claims_summary node_claims_read(const char *dir, const struct bft_set *set,
+                                            const struct td_addr *self);

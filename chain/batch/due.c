@@ -22,6 +22,7 @@ static const struct {
     [NODE_DUE_QUOTA] = {"quota", "a transaction waits, and the day's urgent proofs are used up"},
     [NODE_DUE_MESSAGE] = {"message", "a withdrawal or a transfer to another chain waits"},
     [NODE_DUE_FORCED] = {"forced", "a forced transaction waits"},
+    [NODE_DUE_SNAPSHOT] = {"snapshot", "a validator that began from a snapshot waits for it"},
     [NODE_DUE_FEES] = {"fees", "the fees pay for it"},
     [NODE_DUE_AGE] = {"age", "a batch has waited as long as it may"},
     [NODE_DUE_BLOCKS] = {"blocks", "the node would stop taking transactions (max_lag_blocks)"},
@@ -61,16 +62,16 @@ static uint64_t less(uint64_t a, uint64_t b)
 
 /* ---- the quota */
 
-void node_quota_spend(struct node_quota *q, uint64_t now_s)
+static void spend(struct node_quota *q, bool is_paid, uint64_t now_s)
 {
     if (now_s / DAY_S > q->day)
         *q = (struct node_quota){.day = now_s / DAY_S};
-    q->used++;
+    ++*(is_paid ? &q->paid : &q->used);
 }
 
-static uint64_t quota_from(const struct node_quota *q, uint64_t per_day)
+static uint64_t quota_from(uint64_t day, uint64_t used, uint64_t per_day)
 {
-    return per_day == 0 ? NODE_DUE_NEVER : q->used < per_day ? 0 : (q->day + 1u) * DAY_S;
+    return per_day == 0 ? NODE_DUE_NEVER : used < per_day ? 0 : (day + 1u) * DAY_S;
 }
 
 /* ---- batches */
@@ -91,14 +92,14 @@ bool node_due_ends_batch(const struct node_open_batch *b, const struct node_quot
     if (!is_young(b, within_s))
         return b->demand != NODE_DEMAND_NONE;
     return within_s != 0 && b->demand >= NODE_DEMAND_FORCED &&
-           quota_from(ends, urgent_per_day) <= b->last_s;
+           quota_from(ends->day, ends->used, urgent_per_day) <= b->last_s;
 }
 
 void node_due_count_batch(struct node_quota *ends, const struct node_open_batch *b,
                           uint64_t within_s)
 {
     if (b->demand >= NODE_DEMAND_FORCED && is_young(b, within_s))
-        node_quota_spend(ends, b->last_s);
+        spend(ends, false, b->last_s);
 }
 
 /* ---- proofs */
@@ -106,7 +107,7 @@ void node_due_count_batch(struct node_quota *ends, const struct node_open_batch 
 void node_unproven_init(struct node_unproven *u, uint64_t first)
 {
     *u = (struct node_unproven){
-        .first = first, .end = first, .user = NEVER, .urgent = NEVER, .full = NEVER};
+        .first = first, .end = first, .user = NEVER, .urgent = NEVER, .paid = NEVER, .full = NEVER};
 }
 
 /* Keeps the earlier of the two, and *due if they are equal. */
@@ -146,11 +147,17 @@ void node_unproven_add(struct node_unproven *u, const struct node_due_policy *p,
         advance(&u->urgent, b->last_s,
                 b->demand == NODE_DEMAND_MESSAGE ? NODE_DUE_MESSAGE : NODE_DUE_FORCED, number);
     if (b->fees_wei > 0 && u->fees_wei / 2u >= b->proof_wei) /* the prover gets half */
-        advance(&u->urgent, b->last_s, NODE_DUE_FEES, number);
+        advance(&u->paid, b->last_s, NODE_DUE_FEES, number);
     if (nears(u->blocks, b->blocks, p->blocks_max))
         advance(&u->full, b->last_s, NODE_DUE_BLOCKS, u->first);
     if (nears(u->units, b->units, p->units_max))
         advance(&u->full, b->last_s, NODE_DUE_UNITS, u->first);
+}
+
+/* The time that provers at half the capacity take, if one more batch joins. */
+static uint64_t proving_s(const struct node_unproven *u, const struct node_due_policy *p)
+{
+    return 2u * (u->units + u->last_units) / (p->capacity != 0 ? p->capacity : CAPACITY_ASSUMED);
 }
 
 struct node_due node_due_deadline(const struct node_unproven *u, const struct node_due_policy *p,
@@ -161,7 +168,8 @@ struct node_due node_due_deadline(const struct node_unproven *u, const struct no
         return due;
     if (l1->is_escaping)
         advance(&due, u->ended_s, NODE_DUE_ESCAPE, u->first);
-    advance(&due, u->ended_s + p->pause_s, NODE_DUE_AGE, u->first);
+    advance(&due, later(u->ended_s, less(u->first_s + p->pause_s, proving_s(u, p))), NODE_DUE_AGE,
+            u->first);
     advance(&due, u->full.at_s, u->full.reason, u->first);
     if (l1->overdue_at_s != 0) /* after a quarter of the delay: a day in production */
         advance(&due, later(u->ended_s, less(l1->overdue_at_s, p->overdue_s / 4u * 3u)),
@@ -169,11 +177,9 @@ struct node_due node_due_deadline(const struct node_unproven *u, const struct no
     return due;
 }
 
-/* The time that provers at half the capacity take, if one more batch joins, and then L1. */
-static uint64_t lead_s(const struct node_unproven *u, const struct node_due_policy *p)
+static bool is_committed(const struct node_due *due, const struct node_due_l1 *l1)
 {
-    const uint64_t capacity = p->capacity != 0 ? p->capacity : CAPACITY_ASSUMED;
-    return 2u * (u->units + u->last_units) / capacity + node_due_batch_s(p->within_s) / 2u;
+    return due->at_s != NODE_DUE_NEVER && due->batch < l1->committed;
 }
 
 struct node_due node_due_proof(const struct node_unproven *u, const struct node_due_policy *p,
@@ -185,17 +191,28 @@ struct node_due node_due_proof(const struct node_unproven *u, const struct node_
     if (p->within_s == 0)
         return (struct node_due){.at_s = u->ended_s, .reason = NODE_DUE_AT_ONCE, .batch = u->first};
     /* What is due anyway comes first, and so takes nothing from the quota. */
-    const uint64_t lead = lead_s(u, p);
-    const bool has_urgent = u->urgent.at_s != NODE_DUE_NEVER && u->urgent.batch < l1->committed;
-    const uint64_t allowed_s = quota_from(proofs, p->urgent_per_day);
+    const uint64_t lead = p->turns_s + proving_s(u, p) + node_due_batch_s(p->within_s) / 2u;
+    const bool has_urgent = is_committed(&u->urgent, l1);
+    const uint64_t allowed_s = quota_from(proofs->day, proofs->used, p->urgent_per_day);
+    const uint64_t paid_s = quota_from(proofs->day, proofs->paid, p->urgent_per_day);
     due = node_due_deadline(u, p, l1);
-    if (u->user.at_s != NODE_DUE_NEVER && u->user.batch < l1->committed)
+    if (is_committed(&u->user, l1))
         advance(&due, later(u->user.at_s, less(u->user_since_s + p->within_s, lead)),
                 has_urgent && allowed_s > u->urgent.at_s ? NODE_DUE_QUOTA : NODE_DUE_TRANSACTION,
                 u->user.batch);
     advance(&due, later(u->ended_s, less(u->first_s + p->pause_s, lead)), NODE_DUE_EMPTY, u->first);
+    if (is_committed(&u->paid, l1))
+        advance(&due, later(u->paid.at_s, paid_s), NODE_DUE_FEES, u->paid.batch);
     if (has_urgent)
         advance(&due, later(u->urgent.at_s, allowed_s), u->urgent.reason, u->urgent.batch);
+    /* Such a validator may keep all transactions out of the batches, so it counts as one.  It does
+     * not say which batch it lacks.  Near a limit, one proof might not reach the last. */
+    if (l1->lacked_s != 0 && l1->committed > u->first && u->full.at_s == NODE_DUE_NEVER) {
+        const uint64_t since_s = later(u->ended_s, l1->lacked_s);
+        const uint64_t last = (u->end < l1->committed ? u->end : l1->committed) - 1u;
+        advance(&due, later(since_s, allowed_s), NODE_DUE_SNAPSHOT, last);
+        advance(&due, later(since_s, less(u->first_s + p->within_s, lead)), NODE_DUE_QUOTA, last);
+    }
     return due;
 }
 
@@ -213,5 +230,5 @@ bool node_due_skips_turn(const struct node_due *next, const struct node_unproven
 void node_due_count_proof(struct node_quota *proofs, const struct node_due *due, uint64_t now_s)
 {
     if (due->at_s <= now_s && is_urgent(due))
-        node_quota_spend(proofs, now_s);
+        spend(proofs, due->reason == NODE_DUE_FEES, now_s);
 }

@@ -2,6 +2,7 @@
  * same for any number of batches, so it waits until somebody or something needs it:
  *
  *     a message to L1, a forced transaction, fees that pay for it ─▶ now, so often in a day
+ *     a validator that cannot vote for transactions without it ────▶ the same
  *     a user's transaction or deposit ─────────────────────────────▶ in time for `within_s`
  *     empty batches ───────────────────────────────────────────────▶ in time for `pause_s`
  *
@@ -34,9 +35,8 @@ enum node_demand node_demand_of_request(uint8_t kind);
 /* Counts what is urgent, by days of UTC.  Zero it first. */
 struct node_quota {
     uint64_t day, used;
+    uint64_t paid; /* proofs that fees pay for; they have as many places again */
 };
-
-void node_quota_spend(struct node_quota *q, uint64_t now_s);
 
 /* ---- a leader's part [P-17.3].  `within_s` and `urgent_per_day` are the policy's, below. */
 
@@ -64,6 +64,7 @@ enum node_due_reason {
     /* Urgent. */
     NODE_DUE_MESSAGE,
     NODE_DUE_FORCED,
+    NODE_DUE_SNAPSHOT,
     NODE_DUE_FEES,
     /* Deadlines. */
     NODE_DUE_AGE,
@@ -89,6 +90,7 @@ struct node_due_policy {
     uint64_t urgent_per_day;
     uint64_t batch_min_s; /* the age before which no leader may end a batch */
     uint64_t pause_s;     /* the longest that a batch may wait */
+    uint64_t turns_s;     /* that may pass, without a fault, until a prover has its turn */
     uint64_t overdue_s;   /* L1's delay from a request to an escape */
     uint64_t capacity;    /* native units a second; 0: the chain has named none */
     /* Unproven blocks and native units from which transactions are held up; 0: no limit. */
@@ -108,8 +110,9 @@ struct node_unproven {
     uint64_t first, end;       /* their numbers; `end` is the next to be added */
     uint64_t first_s, ended_s; /* of the first one's blocks */
     uint64_t blocks, units, last_units, fees_wei;
-    /* The first batch that has a user's transaction, that is urgent, and that nears a limit. */
-    struct node_due user, urgent, full;
+    /* The first batch that has a user's transaction, that is urgent, with which fees pay for a
+     * proof, and that nears a limit. */
+    struct node_due user, urgent, paid, full;
     uint64_t user_since_s; /* no such transaction is older */
 };
 
@@ -121,6 +124,7 @@ void node_unproven_add(struct node_unproven *u, const struct node_due_policy *p,
 struct node_due_l1 {
     uint64_t committed;    /* batches */
     uint64_t overdue_at_s; /* of the oldest unproven request; 0: there is none */
+    uint64_t lacked_s;     /* from when a validator lacks unproven blocks [P-7.7]; 0: none does */
     bool is_escaping;      /* a round is open, or the era is closed */
 };
 

@@ -143,6 +143,7 @@ struct node_backlog {
     uint64_t capacity; /* native units a second; 0: the chain has none */
     uint64_t tip;      /* wei a gas that leaders ask for `units` */
     /* By L1's latest block.  [P-17.4] */
+    bool needs_proof;        /* it lacks blocks that are unproven there too */
     uint64_t committed;      /* the last block that it has under a quorum's signatures */
     uint64_t unproven_units; /* of the blocks whose proof it has not accepted */
     bool paused;             /* it is so far behind that the mempool takes no transactions */

@@ -1,5 +1,5 @@
-/* Telling peers that this validator has workers, and `tandem settle` which of them do.  [P-14.23]
- */
+/* Telling peers that this validator has workers or needs a proof, and `tandem settle` what they
+ * say.  [P-14.23] */
 #include "chain/batch/claims.h"
 
 #include <errno.h>
@@ -23,10 +23,14 @@ static void list_claims(struct node_claims *out, const struct p2p_net *net)
         if (!p2p_peer_info(net, peer, &info) || td_addr_is_zero(&info.validator))
             continue;
         const bool proves = (info.services & P2P_SERVICE_PROVER) != 0;
-        if (!proves && info.knows_services)
+        /* Anybody can make a key, and a proof costs gas. */
+        const bool lacks = (info.services & P2P_SERVICE_LACKING) != 0 && info.is_member;
+        if (!proves && !lacks && info.knows_services)
             continue;
         out->list[out->count].validator = info.validator;
-        out->list[out->count++].claim = proves ? NODE_CLAIM_WORKERS : NODE_CLAIM_UNKNOWN;
+        out->list[out->count++].claim = lacks    ? NODE_CLAIM_LACKING
+                                        : proves ? NODE_CLAIM_WORKERS
+                                                 : NODE_CLAIM_UNKNOWN;
     }
 }
 
@@ -37,7 +41,10 @@ void run_exchange_claims(struct run *r, bool has_workers)
     struct td_hash hash;
     if (net == NULL)
         return;
-    p2p_net_set_services(net, has_workers ? P2P_SERVICE_PROVER : 0);
+    /* Without the blocks, its workers cannot make that proof. */
+    p2p_net_set_services(net, r->backlog.needs_proof ? P2P_SERVICE_LACKING
+                              : has_workers          ? P2P_SERVICE_PROVER
+                                                     : 0);
     if (++r->claims_looks <= CONNECT_LOOKS || r->settled_ms == 0)
         return;
     list_claims(&claims, net);

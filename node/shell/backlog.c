@@ -213,6 +213,8 @@ static void apply_backpressure(struct node_shell *s, struct node_backlog *is, ui
     const uint64_t proven = oldest > p.safe_block ? oldest - 1u : p.safe_block;
     const uint64_t counted = shell_backlog_units(s, p.proven);
     const uint64_t units = is->known && is->units < counted ? is->units : counted;
+    /* `lacking` is by the count above, so this ends before the proof is final. */
+    is->needs_proof = is->state == NODE_BACKLOG_UNCOUNTED && b->lacking;
     is->committed = p.committed_block;
     is->unproven_units = units;
     is->paused = (is->bound > 0 && (units > is->bound || (day_units > 0 && units > day_units))) ||

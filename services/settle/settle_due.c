@@ -12,12 +12,14 @@
 #define BATCHES_MAX 256u
 /* Requests of a batch that are read, with up to 16 KiB each.  More may hide a forced one. */
 #define REQUESTS_MAX 1024u
-/* Requests that L1 does not show so many times count as deposits. */
+/* Requests that L1 does not show so many times count as deposits, until it does. */
 #define TRIES_MAX 3u
+/* In this time a peer has seen a proof on L1, and has said that it needs none any more. */
+#define NOTICE_S 60u
 
 /* Stored proofs go on as they do in the freeze, and release 0.1's contracts cannot say when a
  * request is overdue. */
-static void read_policy(struct settle *s)
+static void read_policy(struct settle *s, uint32_t unsure_turns)
 {
     const struct node_genesis *g = s->config.genesis;
     const struct node_config *c = s->config.options;
@@ -32,6 +34,9 @@ static void read_policy(struct settle *s)
         .urgent_per_day = (uint64_t)node_config_number(c, NODE_OPT_PROVER_URGENT_PER_DAY),
         .batch_min_s = g->batch_blocks_min * node_profile_idle_gap_ms(g) / 1000u,
         .pause_s = node_l1_proof_pause(g->development),
+        .turns_s = s->mock.on
+                       ? 0
+                       : unsure_turns * settle_option_ms(s, NODE_OPT_PROVER_TAKEOVER_AFTER) / 1000u,
         .overdue_s = delays.overdue,
         .capacity = d->capacity,
         .blocks_max = (uint64_t)node_config_number(c, NODE_OPT_PROVER_MAX_LAG_BLOCKS),
@@ -57,10 +62,10 @@ static void read_limits(struct settle *s)
     d->read_proven = s->now.proven;
 }
 
-/* Raises *demand to that of the batch's requests.  False: L1 does not show them. */
-static bool read_requests(struct settle *s, const struct node_closed *c, enum node_demand *demand)
+/* Raises *demand to that of these requests.  False: L1 does not show them. */
+static bool read_requests(struct settle *s, uint64_t from, uint64_t to, enum node_demand *demand)
 {
-    const uint64_t count = c->inbox_to - c->inbox_from;
+    const uint64_t count = to - from;
     struct exec_inbox_op op;
     if (count > REQUESTS_MAX)
         *demand = NODE_DEMAND_FORCED;
@@ -69,8 +74,8 @@ static bool read_requests(struct settle *s, const struct node_closed *c, enum no
     struct td_bytes *entries = calloc(count, sizeof *entries);
     if (entries == NULL)
         return false;
-    enum td_error err = node_l1_entries_read(&s->l1, &s->config.genesis->contract, c->inbox_from,
-                                             c->inbox_to, entries);
+    enum td_error err =
+        node_l1_entries_read(&s->l1, &s->config.genesis->contract, from, to, entries);
     for (uint64_t i = 0; i < count && err == TD_OK; i++) {
         err = exec_inbox_decode(&op, entries[i]);
         if (err == TD_OK && node_demand_of_request(op.kind) > *demand)
@@ -92,10 +97,18 @@ static bool find_demand(struct settle *s, struct settle_unproven *u, const struc
            : c->tx_count > 0 ? NODE_DEMAND_USER
                              : NODE_DEMAND_NONE;
     if (*out == NODE_DEMAND_MESSAGE || u->sum.urgent.at_s != NODE_DUE_NEVER || is_due ||
-        read_requests(s, c, out))
+        read_requests(s, c->inbox_from, c->inbox_to, out))
         return true;
     *out = *out == NODE_DEMAND_NONE ? NODE_DEMAND_USER : *out;
-    return ++u->tries >= TRIES_MAX;
+    if (++u->tries < TRIES_MAX)
+        return false;
+    if (u->unread_from == u->unread_to) {
+        u->unread_from = c->inbox_from;
+        u->unread_to = c->inbox_to;
+        settle_warn(s, NODE_T_REQUESTS_UNREAD, "a batch's requests cannot be read from L1",
+                    l1_rpc_why(s->l1.rpc));
+    }
+    return true;
 }
 
 static bool read_burned(const struct settle *s, uint64_t number, struct exec_u256 *out)
@@ -151,7 +164,7 @@ static bool add_batch(struct settle *s, struct settle_unproven *u)
                                    .units = b.native_used};
     if (u->defers && !find_demand(s, u, c, &facts.demand))
         return false;
-    if (u->defers && u->sum.urgent.at_s == NODE_DUE_NEVER && facts.demand == NODE_DEMAND_USER &&
+    if (u->defers && u->sum.paid.at_s == NODE_DUE_NEVER && facts.demand != NODE_DEMAND_NONE &&
         (facts.fees_wei = fees_of(s, c->number)) > 0)
         facts.proof_wei = proof_wei(s, c->version);
     node_unproven_add(&u->sum, &s->due.policy, &facts);
@@ -166,7 +179,10 @@ static struct node_due update(struct settle *s, struct settle_unproven *u, uint6
 {
     const bool defers = s->due.policy.within_s != 0;
     struct node_archive_batch last;
+    enum node_demand demand = NODE_DEMAND_NONE;
     if (!u->is_begun || u->sum.first != first || u->defers != defers ||
+        (u->unread_from != u->unread_to &&
+         read_requests(s, u->unread_from, u->unread_to, &demand)) ||
         (u->sum.end > first &&
          (node_archive_batch(s->config.archive, u->sum.end - 1u, &last) != TD_OK ||
           !td_hash_eq(&last.hash, &u->last_hash)))) {
@@ -183,12 +199,16 @@ void settle_due_step(struct settle *s)
     struct settle_due *d = &s->due;
     if (d->unproven.is_begun && !s->view.polled)
         return;
-    if (d->unproven.is_begun && s->now.proven > d->unproven.sum.first)
+    if (d->unproven.is_begun && s->now.proven > d->unproven.sum.first) {
         node_due_count_proof(&s->told.urgent_proofs, &d->proof, s->l1.head.time);
+        d->proof_seen_s = s->l1.head.time;
+    }
     if (settle_is_upgraded(s) &&
         (node_profile_proven_within_s(s->config.genesis) != 0 || s->budget.daily_gwei != 0))
         read_limits(s);
-    read_policy(s);
+    const struct node_claims_summary claims = settle_claims(s, &s->lag.signers);
+    read_policy(s, claims.unsure_turns);
+    d->l1.lacked_s = claims.is_lacking ? d->proof_seen_s + NOTICE_S : 0;
     d->l1.committed = s->now.committed;
     d->l1.is_escaping = s->round.due > 0 || s->era.closed != 0;
     d->proof = update(s, &d->unproven, s->now.proven, &s->told.urgent_proofs);
@@ -204,13 +224,13 @@ bool settle_is_due_after(struct settle *s, uint64_t last, bool *skips_turn)
 {
     struct settle_due *d = &s->due;
     struct node_quota proofs = s->told.urgent_proofs;
-    const uint64_t overdue_at_s = d->l1.overdue_at_s;
+    const struct node_due_l1 l1 = d->l1;
     if (!s->view.polled)
         return false;
     node_due_count_proof(&proofs, &d->proof, s->l1.head.time);
-    d->l1.overdue_at_s = 0; /* the proof before may well have that request */
+    d->l1.overdue_at_s = d->l1.lacked_s = 0; /* the proof before may well see to both */
     const struct node_due due = update(s, &d->following, last + 1u, &proofs);
-    d->l1.overdue_at_s = overdue_at_s;
+    d->l1 = l1;
     *skips_turn = node_due_skips_turn(&due, &d->unproven.sum, &d->policy);
     return node_due_wants(&due, s->now.committed - 1u, s->l1.head.time);
 }

@@ -29,6 +29,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "chain/batch/claims.h"
 #include "chain/batch/settling.h"
 #include "chain/genesis/genesis.h"
 #include "common/codes.h"
@@ -254,17 +255,19 @@ struct settle_deadlines {
 
 struct settle_unproven {
     struct node_unproven sum;
-    bool is_begun, defers;    /* the latter: what its batches hold was looked at */
-    struct td_hash last_hash; /* of the last one in `sum` */
-    uint32_t tries;           /* to read the next one's requests */
+    bool is_begun, defers;           /* the latter: what its batches hold was looked at */
+    struct td_hash last_hash;        /* of the last one in `sum` */
+    uint32_t tries;                  /* to read the next one's requests */
+    uint64_t unread_from, unread_to; /* the first requests that L1 has not shown; equal: none */
 };
 
 struct settle_due {
     struct node_due_policy policy;
     struct node_due_l1 l1;
     uint64_t capacity, read_committed, read_proven; /* it was read at these counts of batches */
-    struct settle_unproven unproven, following;     /* by L1; by the current proof */
-    struct node_due proof, deadline;                /* of `unproven` */
+    uint64_t proof_seen_s; /* L1's time when this run saw its last proof, or 0 */
+    struct settle_unproven unproven, following; /* by L1; by the current proof */
+    struct node_due proof, deadline;            /* of `unproven` */
 };
 
 #define DAY_S 86400u
@@ -528,8 +531,15 @@ bool settle_can_finalize_attested(struct settle *s, struct settle_offer *o);
  * after settle_wait, while none of the committed ones is of protocol version 2, or they leave out a
  * request that an open escape round demands. */
 bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from);
+/* Several batches in one proof may have as many native units as the provers do in this time, a
+ * third of the shortest delay after which L1 lets anybody drop unproven batches; at least, and at
+ * first, so many. */
+#define RANGE_MS (20u * 60 * 1000)
+#define RANGE_UNITS_MIN UINT64_C(320000000)
 /* Native units of these batches; those of version 1 count for none. */
 uint64_t settle_plan_units(const struct settle *s, uint64_t first, uint64_t last);
+/* The provers' pace, from a proof of so many units that took `ms`. */
+void settle_plan_learn(struct settle *s, uint64_t units, uint64_t ms);
 /* Start the wanted planning, or see whether it has ended: then true, once. */
 bool settle_plan_step(struct settle *s);
 /* End the thread; what is wanted stays so. */
@@ -566,6 +576,8 @@ void settle_prove(struct settle *s);
 
 /* Updates s->proving.workers if that is due.  Needs s->jobs, and errors are its. */
 TD_MUST_CHECK enum td_error settle_count_workers(struct settle *s, struct store_error *error);
+/* What this node and its peers say. */
+struct node_claims_summary settle_claims(const struct settle *s, const struct bft_set *set);
 /* How many of `set` have their turn at the proof that begins with `b` before this node. */
 uint32_t settle_prover_place(const struct settle *s, const struct bft_set *set,
                              const struct node_archive_batch *b);

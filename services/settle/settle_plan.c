@@ -19,22 +19,43 @@ uint64_t settle_plan_units(const struct settle *s, uint64_t first, uint64_t last
     return units;
 }
 
+/* The last joins take the same time in any proof, so a short one understates the pace. */
+void settle_plan_learn(struct settle *s, uint64_t units, uint64_t ms)
+{
+    const uint64_t least = ms < RANGE_MS ? s->proving.range_units : RANGE_UNITS_MIN;
+    const uint64_t measured = units / ms * RANGE_MS;
+    s->proving.range_units = measured > least ? measured : least;
+}
+
+/* Under a budget, proofs are as few as L1's delays allow: six hours of work in production.  So they
+ * are in a freeze, after which L1 must take them all before a request is overdue. */
+static bool saves_gas(const struct settle *s)
+{
+    return s->budget.daily_gwei != 0 || settle_holds_proofs(s);
+}
+
+/* The most units of a proof that ends with this batch.  One that has waited until it was due takes
+ * what it is due for, and what may gather meanwhile (due.h), or an hour of work if that is more. */
+static uint64_t units_max(const struct settle *s, uint64_t batch)
+{
+    const uint64_t range = s->proving.range_units, hour = 3u * range, most = 18u * range;
+    const uint64_t gathered = s->due.policy.units_max / 2u;
+    if (saves_gas(s) && !s->config.genesis->development)
+        return most;
+    if (!settle_defers(s))
+        return range;
+    return batch <= s->due.proof.batch || gathered > most ? most
+           : gathered > hour                              ? gathered
+                                                          : hour;
+}
+
 /* L1 picks the verifier by the last batch's version, and this release has none for version 1: so
  * its first proof takes all batches of version 1 along, however many they are.  While an escape
  * round is open, L1 takes only a proof that consumes what was overdue. */
 bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from)
 {
-    /* Under a budget, proofs are as few as L1's delays allow: six hours of work in production.  So
-     * they are in a freeze, after which L1 must take them all before a request is overdue. */
-    const bool saves = s->budget.daily_gwei != 0 || settle_holds_proofs(s);
-    /* One that has waited until it was due takes an hour of work, which is all that gathers in that
-     * time unless the provers are behind. */
-    const uint64_t ranges = saves && !s->config.genesis->development ? 18
-                            : settle_defers(s)                       ? 3
-                                                                     : 1;
-    const uint64_t units_max = s->proving.range_units * ranges;
     const uint64_t blocks_max =
-        saves || settle_defers(s)
+        saves_gas(s) || settle_defers(s)
             ? UINT64_MAX
             : (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_BATCH_BLOCKS);
     struct node_archive_batch last = *from, next;
@@ -50,7 +71,7 @@ bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from)
            next.closed.version <= newest &&
            (!td_protocol_has_prover(last.closed.version) || last.closed.inbox_to < s->round.due ||
             (next.closed.last_block - from->closed.first_block < blocks_max &&
-             units + next.native_used <= units_max))) {
+             units + next.native_used <= units_max(s, next.closed.number)))) {
         units += next.native_used;
         last = next;
     }

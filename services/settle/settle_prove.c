@@ -24,11 +24,6 @@
 #include "services/worker/prover_batch.h"
 #include "services/worker/prover_take.h"
 
-/* Several batches in one proof may have as many native units as the provers do in this time, a
- * third of the shortest delay after which L1 lets anybody drop unproven batches; at least, and at
- * first, so many. */
-#define RANGE_MS (20u * 60 * 1000)
-#define RANGE_UNITS_MIN UINT64_C(320000000)
 #define DAY_MS (24u * 3600 * 1000)
 /* After a graph could not be made or the store failed, and after a job's own pause, before the next
  * try. */
@@ -311,8 +306,7 @@ static void learn_pace(struct settle *s, const struct store_job *last)
 {
     struct settle_proving *p = &s->proving;
     uint64_t ms = last->changed_ms > last->added_ms ? last->changed_ms - last->added_ms : 1;
-    uint64_t units = settle_plan_units(s, p->current.first, p->current.last) / ms * RANGE_MS;
-    p->range_units = units < RANGE_UNITS_MIN ? RANGE_UNITS_MIN : units;
+    settle_plan_learn(s, settle_plan_units(s, p->current.first, p->current.last), ms);
 }
 
 /* Whether L1 could take the graph's proof from where it stands.  Release 0.1's contract takes one

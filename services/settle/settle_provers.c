@@ -1,7 +1,6 @@
 /* The order in which validators step in for a proof: first those that have workers.
  *
  *     job store ─▶ status.json ─▶ node ─▶ peers ─▶ their data/l1/claims ─▶ their daemons */
-#include "chain/batch/claims.h"
 #include "services/settle/settle_internal.h"
 #include "storage/jobs_fleet.h"
 
@@ -17,22 +16,23 @@ enum td_error settle_count_workers(struct settle *s, struct store_error *error)
     return store_fleet_count(s->jobs, prover_now_ms(), &p->workers, error);
 }
 
-static struct bft_bitmap provers_of(const struct settle *s, const struct bft_set *set)
+struct node_claims_summary settle_claims(const struct settle *s, const struct bft_set *set)
 {
-    return node_claims_provers(s->config.archive, set,
-                               s->proving.workers > 0 ? &s->config.validator : NULL);
+    return node_claims_read(s->config.archive, set,
+                            s->proving.workers > 0 ? &s->config.validator : NULL);
 }
 
 uint32_t settle_prover_place(const struct settle *s, const struct bft_set *set,
                              const struct node_archive_batch *b)
 {
-    const struct bft_bitmap provers = provers_of(s, set);
+    const struct bft_bitmap provers = settle_claims(s, set).provers;
     return node_turn_place_among(set, settle_leader_of(b), &provers, &s->config.validator);
 }
 
 struct td_addr settle_prover_at(const struct settle *s, const struct bft_set *set,
                                 const struct node_archive_batch *b, uint32_t place)
 {
-    const struct bft_bitmap provers = s->mock.on ? (struct bft_bitmap){} : provers_of(s, set);
+    const struct bft_bitmap provers =
+        s->mock.on ? (struct bft_bitmap){} : settle_claims(s, set).provers;
     return node_turn_member(set, settle_leader_of(b), &provers, place);
 }

@@ -28,6 +28,7 @@
 #define CAPACITY UINT64_C(640000)
 #define EMPTY_UNITS 8500u
 #define TRANSFER_UNITS 14000u
+#define TURN_S 600u
 #define LAST_JOINS_S 60u
 
 #define L1_BLOCK_S 12u
@@ -50,7 +51,8 @@ struct trial {
     const char *name;
     uint64_t batch_blocks;
     uint32_t provers;
-    bool is_prompt; /* as on a development chain */
+    bool is_unclaimed; /* the provers' pools scale to zero */
+    bool is_prompt;    /* as on a development chain */
     /* Mean seconds between them; 0: none. */
     uint64_t transfer_s, deposit_s, withdrawal_s, forced_s;
     uint64_t transfers; /* at a time; 0: one */
@@ -262,8 +264,8 @@ static struct node_due update(struct world *w, struct node_unproven *u, uint64_t
     return node_due_proof(u, &w->policy, &l1, proofs);
 }
 
-/* As settle_plan_choose: an hour of work, or at once one batch, which is over prover.batch_blocks.
- */
+/* As settle_plan_choose: what may gather until a proof is due, or at once one batch, which is over
+ * prover.batch_blocks. */
 static struct job plan(struct world *w, uint64_t first)
 {
     struct job job = {.first = first, .end = first};
@@ -275,7 +277,7 @@ static struct job plan(struct world *w, uint64_t first)
             raise_to(&w->start_s, w->now_s - b->urgent_s);
         b->is_begun = true;
     } while (!w->trial->is_prompt && job.end < w->committed &&
-             units + w->batches[job.end].facts.units <= CAPACITY / 2u * HOUR_S);
+             units + w->batches[job.end].facts.units <= w->policy.units_max / 2u);
     job.work_s = units / (CAPACITY / 2u) + LAST_JOINS_S;
     return job;
 }
@@ -311,7 +313,7 @@ static void commit(struct world *w, uint32_t i)
 static void prove(struct world *w, uint32_t i)
 {
     struct daemon *d = &w->daemons[i];
-    const uint32_t provers = w->trial->provers;
+    const uint32_t provers = w->trial->is_unclaimed ? 0 : w->trial->provers;
     while (d->current.end > d->current.first &&
            (d->current.first > w->proven || d->current.end <= w->proven ||
             (d->current.first < w->proven &&
@@ -324,7 +326,7 @@ static void prove(struct world *w, uint32_t i)
             w->committed > w->proven && node_due_wants(&d->due, w->committed - 1u, w->now_s);
         d->proof_turn.due = d->proof_turn.due && is_due;
         if (is_due && node_turn_is_mine(&d->proof_turn, w->proven, place_of(i, w->proven, provers),
-                                        600, w->now_s))
+                                        TURN_S, w->now_s))
             d->current = plan(w, w->proven);
     } else if (d->next.end == d->next.first && w->committed > d->current.end) {
         struct node_quota proofs = d->proofs;
@@ -343,6 +345,7 @@ static void poll(struct world *w, uint32_t i)
     if (w->proven > d->unproven.first)
         node_due_count_proof(&d->proofs, &d->due, w->now_s);
     raise_to(&w->urgent_max, d->proofs.used);
+    raise_to(&w->urgent_max, d->proofs.paid);
     d->due = update(w, &d->unproven, w->proven, &d->proofs);
     commit(w, i);
     if (i < w->trial->provers)
@@ -439,6 +442,8 @@ static const struct trial TRIALS[] = {
     {"4 deposits a day", 3600, 1, .deposit_s = 6 * HOUR_S, .gas_max = 60 * M,
      .proof_s_max = HOUR_S},
     {"a transfer a minute", 3600, 4, .transfer_s = 60, .gas_max = 360 * M, .proof_s_max = HOUR_S},
+    {"the same, one unclaimed prover", 3600, 1, .is_unclaimed = true, .transfer_s = 60,
+     .proof_s_max = HOUR_S},
     {"10 transfers a second", 3600, 1, .transfer_s = 1, .transfers = 10, .proof_s_max = HOUR_S},
     {"the same, and fees pay", 3600, 1, .transfer_s = 1, .transfers = 10,
      .fee_wei = 21000 * GAS_PRICE_WEI, .proof_s_max = HOUR_S},
@@ -496,6 +501,7 @@ int main(int argc, char **argv)
                 (uint64_t)node_config_number(&defaults, NODE_OPT_PROVER_URGENT_PER_DAY),
             .batch_min_s = BLOCKS_MIN,
             .pause_s = node_l1_proof_pause(false),
+            .turns_s = w->trial->is_unclaimed ? (DAEMONS - 1u) * TURN_S : 0,
             .overdue_s = w->delays.overdue,
             .capacity = CAPACITY,
             .blocks_max = (uint64_t)node_config_number(&defaults, NODE_OPT_PROVER_MAX_LAG_BLOCKS),

@@ -99,6 +99,53 @@ Test(due, the_provers_half_of_the_fees_has_to_pay_for_the_proof)
     EXPECT(T + 1200u, "fees", 8);
 }
 
+Test(due, proofs_that_fees_pay_for_leave_the_quota_to_withdrawals)
+{
+    ADD(.demand = NODE_DEMAND_USER, .fees_wei = 2000, .proof_wei = 1000);
+    for (uint64_t i = 0; i < policy.urgent_per_day; i++) {
+        EXPECT(T + 600u, "fees", 7);
+        const struct node_due paid = node_due_proof(&unproven, &policy, &l1, &quota);
+        node_due_count_proof(&quota, &paid, T + 700u);
+    }
+    EXPECT(T + 3300u, "transaction", 7);
+    ADD(.demand = NODE_DEMAND_MESSAGE);
+    EXPECT(T + 1200u, "message", 8);
+}
+
+Test(due, a_validator_that_lacks_blocks_gets_a_proof_of_all_that_is_committed)
+{
+    ADD();
+    ADD();
+    ADD();
+    l1.committed = 9;
+    l1.lacked_s = T + 2000u;
+    for (uint64_t i = 0; i < policy.urgent_per_day; i++) {
+        EXPECT(T + 2000u, "snapshot", 8);
+        const struct node_due due = node_due_proof(&unproven, &policy, &l1, &quota);
+        node_due_count_proof(&quota, &due, T + 2100u);
+    }
+    EXPECT(T + 3300u, "quota", 8);
+    l1.committed = 7;
+    EXPECT(T + 11u * HOUR - 300u, "empty", 7);
+}
+
+Test(due, a_proof_begins_early_by_the_turns_that_may_pass)
+{
+    policy.turns_s = 1800;
+    ADD();
+    EXPECT(T + 11u * HOUR - 2100u, "empty", 7);
+    ADD(.demand = NODE_DEMAND_USER);
+    EXPECT(T + 600u + HOUR - 2100u, "transaction", 8);
+}
+
+/* A filler stops when an unproven block is twelve hours old. */
+Test(due, a_budget_yields_in_time_for_the_first_block)
+{
+    const struct node_due_batch hour = {.first_s = T, .last_s = T + HOUR, .units = 100000000};
+    node_unproven_add(&unproven, &policy, &hour);
+    cr_expect_eq(node_due_deadline(&unproven, &policy, &l1).at_s, T + 11u * HOUR - 400u);
+}
+
 Test(due, each_deadline_ends_the_wait_and_needs_no_quota)
 {
     policy.urgent_per_day = 0;
@@ -106,7 +153,6 @@ Test(due, each_deadline_ends_the_wait_and_needs_no_quota)
     policy.units_max = 1000;
     ADD();
     ADD();
-    cr_expect_eq(node_due_deadline(&unproven, &policy, &l1).at_s, T + 600u + 11u * HOUR);
     l1.overdue_at_s = T + 3u * DAY + HOUR;
     EXPECT(T + HOUR, "request", 7);
     ADD();

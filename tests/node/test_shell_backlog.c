@@ -216,6 +216,13 @@ Test(shell_backlog, a_restart_counts_batches_of_one_block)
     count_across_restarts(1);
 }
 
+static uint64_t proven_in_latest_block;
+
+static struct node_l1_progress progress(void *)
+{
+    return (struct node_l1_progress){.known = true, .proven = proven_in_latest_block};
+}
+
 Test(shell_backlog, a_validator_from_a_snapshot_waits_until_that_is_proven)
 {
     struct store_error why;
@@ -232,6 +239,11 @@ Test(shell_backlog, a_validator_from_a_snapshot_waits_until_that_is_proven)
     finalize(1, height / 4u - 1u, AMPLE);
     bed.genesis->development = false;
     cr_expect_eq(state(1), NODE_BACKLOG_UNCOUNTED);
+    l1[1].shell.progress = progress;
+    cr_expect(node_shell_backlog(bed.node[1].shell, 0).needs_proof);
+    proven_in_latest_block = height / 4u;
+    cr_expect_not(node_shell_backlog(bed.node[1].shell, 0).needs_proof);
+    cr_expect_eq(state(1), NODE_BACKLOG_UNCOUNTED, "until that is final");
     bed.genesis->development = true;
     cr_expect_eq(state(1), NODE_BACKLOG_OPEN);
     bed.genesis->development = false;

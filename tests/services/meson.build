@@ -7,6 +7,7 @@ foreach name, row : {
   'deadlines': [['rpc_stub.c', '../storage/chain_folder.c'], [services_settle], 'unit', 60],
   'escape': [[], [services_escape, l1_fixtures], 'unit', 60],
   'filler': [[], [services_filler], 'unit', 60],
+  'range': [['../storage/chain_folder.c'], [services_settle], 'unit', 60],
   'provers': [['../storage/chain_folder.c'], [services_settle], 'unit', 60],
   'run_pool': [[], [services_worker], 'unit', 120],
   'signer': [[], [node_fixtures], 'unit', 240],

@@ -80,6 +80,24 @@ Test(provers, a_peer_that_cannot_say_keeps_its_turn)
     cr_expect_eq(place_of(3, 1, 0), 3, "a damaged list counts as none");
 }
 
+Test(provers, turns_of_those_who_claim_nothing_are_counted_in_advance)
+{
+    cr_expect_eq(settle_claims(&s, &set).unsure_turns, 3);
+    hear(&set.v[1].addr, NODE_CLAIM_UNKNOWN);
+    cr_expect_eq(settle_claims(&s, &set).unsure_turns, 3);
+    hear(&set.v[2].addr, NODE_CLAIM_WORKERS);
+    cr_expect_eq(settle_claims(&s, &set).unsure_turns, 1);
+}
+
+Test(provers, a_peer_that_lacks_blocks_is_heard_and_has_no_early_turn)
+{
+    hear(&set.v[2].addr, NODE_CLAIM_WORKERS);
+    cr_expect_not(settle_claims(&s, &set).is_lacking);
+    hear(&set.v[1].addr, NODE_CLAIM_LACKING);
+    cr_expect(settle_claims(&s, &set).is_lacking);
+    cr_expect_eq(place_of(3, 1, 0), 1);
+}
+
 /* For all claims of eight validators, true or false. */
 Test(provers, no_claim_moves_a_prover_back_and_each_place_has_one_member)
 {

@@ -6,7 +6,8 @@ import sys
 import unittest
 
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.network import PROVER, Network
+from tests.lib.endpoint import Endpoint
+from tests.lib.network import PROVER, SETTLE, Network
 from tests.lib.paths import ANVIL
 from tests.lib.proofs import NO_PROVER
 from tests.lib.simulator import enter_simulator
@@ -78,6 +79,31 @@ class DueJobs(unittest.TestCase):
         self.assertFalse(self.next_proof())
         behind = self.withdraw()
         self.assertEqual(wait_for("the next one, behind it", self.next_proof), [urgent + 1, behind])
+
+    def await_reason(self, reason):
+        wait_for(f"the reason {reason}", lambda: self.net.settling()["lag"]["reason"] == reason, PATIENCE_S)
+
+    def test_requests_are_read_again_and_fees_are_weighed_against_l1s_price(self):
+        net = self.net
+        net.stop("services", SETTLE)
+        l1 = self.enterContext(Endpoint(net.l1.url, lambda method, _: 503 if method == "eth_getLogs" else None))
+        daemon = net.start("settle", "--home", net.home(), "--l1.endpoints", l1.url)
+        self.user.unhurried("force", "--to", FRIEND)
+        forced = self.await_batch()
+        daemon.says("T1430", PATIENCE_S)
+        self.await_reason("transaction")
+        l1.quirk = None
+        self.await_reason("forced")
+        self.assertEqual(wait_for("its proof", self.proving)[1], forced)
+        daemon.stop()
+        with net.mocked():
+            net.mock_prove()
+
+        net.restart_settle(0, "--l1.min_tip_gwei=1")
+        self.withdraw()
+        self.await_reason("message")
+        net.restart_settle(0, "--l1.min_tip_gwei=0")  # L1's base fee is a few wei
+        self.await_reason("fees")
 
 
 if __name__ == "__main__":
