@@ -114,7 +114,8 @@ class Planted(unittest.TestCase):
         lose = command("lose", "rm $TANDEM_HOME/keys/envelope.key", at="5s")
         damage = command("damage", f"{sys.executable} -m sqlite3 $TANDEM_HOME/data/chain.db "
                          "'UPDATE txs SET sum = 0'", at="end")
-        self.trips({"alarms", "databases"}, SLOW_PAIR + PAYS + lose + damage + fault("stop", nodes="n0", at="6s", for_="1s"))
+        restart = fault("stop", nodes="n0", at="6s", for_="1s")
+        self.trips({"alarms", "databases"}, SLOW_PAIR + PAYS + lose + damage + restart)
 
     def test_a_settlement_that_dies_strands_a_withdrawal(self):
         self.trips({"services", "liveness", "money"}, ROLLUP + table("user", does="withdraw", for_="2s")

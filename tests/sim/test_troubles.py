@@ -54,8 +54,8 @@ class Troubles(unittest.TestCase):
     def test_disks_descriptors_and_a_slow_signer(self):
         self.reach("1205 2001 2012 2013 3301 3501 3502 6004", FOUR + 'signers = "n3"\n', user("pay", 40),
                    during("disk", 0, 4, "n1", disk="flip"), during("partition", 10, 8, "n0,n1", to="rest"),
-                   during("disk", 17, 0.2, "n0,n1", disk="rot"), during("io", 22, 8, io="full"), during("stop", 28, 0.2),
-                   *(during("io", at, 4, io="error", call="accept", nth=1) for at in (36, 40)),
+                   during("disk", 17, 0.2, "n0,n1", disk="rot"), during("io", 22, 8, io="full"),
+                   during("stop", 28, 0.2), *(during("io", at, 4, io="error", call="accept", nth=1) for at in (36, 40)),
                    during("kill", 40, 0.2, "n2"), fault("busy", service="signer3", delay="6s", at="45s", for_="45s"))
 
     def test_a_liar_keeps_its_options_and_is_banned(self):

@@ -350,6 +350,33 @@ static void simplify_network(struct shrinker *s, uint32_t table)
     }
 }
 
+static bool needs_l1(const char *fault)
+{
+    char value[DRAFT_VALUE_BYTES];
+    return has(fault, "kind", "l1") || has(fault, "kind", "submitter") ||
+           has(fault, "kind", "validator") || draft_get(value, fault, "chain") ||
+           (draft_get(value, fault, "service") && strncmp(value, "signer", strlen("signer")) != 0);
+}
+
+/* Deploying the contracts and serving them is most of a short run's work. */
+static void remove_l1(struct shrinker *s)
+{
+    static const char *const KEYS[] = {"prover", "batch",  "filler",         "data",
+                                       "spares", "chains", "second_profile", "second_nodes"};
+    char **tables = propose(s, true);
+    bool has_l1 = false;
+    for (uint32_t i = 0; i < s->best.count; i++) {
+        has_l1 |= draft_is(tables[i], "[network]") && has(tables[i], "prover", "mock");
+        for (size_t k = 0; k < sizeof KEYS / sizeof KEYS[0] && draft_is(tables[i], "[network]");
+             k++)
+            draft_set(&tables[i], KEYS[k], NULL, false);
+        if (draft_is(tables[i], FAULT) && needs_l1(tables[i]))
+            draft_remove(&s->candidate, i);
+    }
+    if (has_l1)
+        (void)adopt(s, "L1 is removed");
+}
+
 /* Then nothing tells a bug that needs no fault from an expectation that needs its fault. */
 static bool fails_without_faults(struct shrinker *s)
 {
@@ -369,8 +396,10 @@ static void shrink(struct shrinker *s)
         return;
     }
     /* First what makes every later run shorter: users wait for settlement. */
-    if (is_the_teams(s->failure))
+    if (is_the_teams(s->failure)) {
         remove_tables(s, "[[user]]", true);
+        remove_l1(s);
+    }
     remove_tables(s, FAULT, false);
     end_earlier(s);
     remove_tables(s, "[[user]]", false);
