@@ -12,7 +12,7 @@ import xml.etree.ElementTree
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.hints import blocks
 from tests.lib.paths import ROOT, scratch
-from tests.lib.simulator import command, obstacle, table
+from tests.lib.simulator import command, fault, obstacle, table
 from tools.lib.process import Process, run
 
 TANDEM = pathlib.Path(sys.argv.pop()).resolve()
@@ -58,18 +58,60 @@ class Summary(Swarm):
         self.assertEqual([path.name for path in self.dir.glob("corpus/*/*")], ["3.json"])
 
 
-class Guide(Swarm):
-    def type(self, heading, index=0, code=0):
-        return self.shell("\n".join(blocks(heading, GUIDE)[index]), code)
+class Shrinker(Swarm):
+    def test_l1_goes_with_its_faults_if_the_failure_needs_neither(self):
+        (self.dir / "s.toml").write_text('[network]\nprover = "mock"\nprofile = "single"\n'
+                                         + command("job", "mkdir $HOME/lock && sleep 3") + fault("kill", command="job")
+                                         + fault("l1", what="outage", for_="1s"))
+        said = run(TANDEM, "sim", "shrink", "s.toml", cwd=self.dir, code=1, timeout=HOUR).stdout
+        self.assertIn("L1 is removed; 1 faults", said)
+        self.assertNotIn("prover", tomllib.loads((self.dir / "shrunk.toml").read_text())["network"])
+
+
+class Payroll(Swarm):
+    def setUp(self):
+        super().setUp()
+        shutil.copytree(PAYROLL, self.dir, dirs_exist_ok=True)
+        (self.dir / "node_modules").symlink_to(ROOT / "tests/e2e/node_modules")
+        run("npm", "run", "prepare", cwd=self.dir)
 
     def shell(self, script, code):
         return run("bash", "-ec", script, cwd=self.dir, code=code, timeout=HOUR,
                    env={"PATH": f"{TANDEM.parent}:{os.environ['PATH']}"})
 
+
+class Bugs(Payroll):
+    def find_shrink_and_mend(self, name, symptom, wrong, right):
+        client = self.dir / f"bug-{name}.ts"
+        (self.dir / "team.toml").write_text(command("deploy", "node deploy.ts", at="setup")
+                                            + command("pay", f"node {client.name}")
+                                            + command("audit", "node audit.ts", at="end"))
+        said = self.shell("tandem sim rollup --with team.toml --swarm 10 -j 2", 1).stdout
+        again = re.search("^to run it again: (.*)", said, re.M)[1]
+        self.assertRegex(self.shell(again, 1).stdout, symptom)
+        client.write_text(client.read_text().replace(wrong, right))
+        self.shell(again, 0)
+
+    def test_a_payment_that_is_made_again_after_a_crash(self):
+        self.find_shrink_and_mend("restart", "ether: too much", "await nextNonce()", "index")
+
+    def test_a_checkpoint_that_is_not_synced(self):
+        self.find_shrink_and_mend("unsynced", "SyntaxError", "flush: false", "flush: true")
+
+    def test_a_read_from_a_node_that_is_behind(self):
+        self.find_shrink_and_mend("stale", "is gone", "paid(index)", "paid(index, block)")
+
+    def test_a_subscriber_that_misses_blocks(self):
+        self.find_shrink_and_mend("subscriber", "the books lack a block", "booked.push(head);",
+                                  "for (let next = (booked.at(-1) ?? head - 1) + 1; next <= head; next++) "
+                                  "booked.push(next);")
+
+
+class Guide(Payroll):
+    def type(self, heading, index=0, code=0):
+        return self.shell("\n".join(blocks(heading, GUIDE)[index]), code)
+
     def test_the_payroll_from_the_bug_to_a_green_run(self):
-        shutil.copytree(PAYROLL, self.dir, dirs_exist_ok=True)
-        (self.dir / "node_modules").symlink_to(ROOT / "tests/e2e/node_modules")
-        run("npm", "run", "prepare", cwd=self.dir)
         self.assertEqual(blocks("Find a double payment", GUIDE)[1], (PAYROLL / "payroll.toml").read_text().splitlines())
         said = self.type("Find a double payment", 2, code=1).stdout
         again = re.search("^to run it again: (.*)", said, re.M)[1]
