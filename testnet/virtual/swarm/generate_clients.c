@@ -34,6 +34,9 @@ static void write_stale(struct generator *g, uint32_t at_ms)
     gen_begin(g, "answer", at_ms, for_ms);
     gen_set(g, "nodes", node);
     fputs("what = \"stale\"\n", g->out);
+    /* Else a client may wait for a receipt all that time, and never come to its next read. */
+    if (g->recipe->team != NULL && below(g, 2) == 0)
+        fputs("method = \"eth_call\"\n", g->out);
     write_share(g);
 }
 
