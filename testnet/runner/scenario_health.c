@@ -162,11 +162,11 @@ void scenario_check_databases(struct scenario_run *r, struct scenario_check *c)
             (void)waitpid(checker.pid, &status, 0);
         if (status != 0) {
             scenario_result(c, "databases", false,
-                            "`tandem db check` fails; see n%" PRIu32 "/check.log", i);
+                            "a database is damaged; see n%" PRIu32 "/check.log", i);
             return;
         }
         count++;
     }
-    scenario_result(c, "databases", true, "%" PRIu32 " pass `tandem db check`", count);
+    scenario_result(c, "databases", true, "%" PRIu32 " are whole", count);
     scenario_examined(c, count);
 }
