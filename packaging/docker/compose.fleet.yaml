@@ -9,7 +9,7 @@ x-after-jobs: &after-jobs
 services:
   jobs:
     image: "${POSTGRES_IMAGE:-postgres:18}"
-    # A GPU has up to 16 workers, each with two connections.
+    # The default of 100 would serve only a few GPUs.
     command: ["-c", "max_connections=1000"]
     environment:
       POSTGRES_USER: tandem

@@ -5,7 +5,7 @@ export PGDATA=/tmp/jobs
 rm -rf $PGDATA
 initdb --username=tandem --pwfile="$1" --auth=scram-sha-256 --no-sync
 echo "host all tandem all scram-sha-256" >$PGDATA/pg_hba.conf
-# A GPU has up to 16 workers, each with two connections.
+# The default of 100 would serve only a few GPUs.
 postgres -c listen_addresses='*' -c unix_socket_directories= -c max_connections=1000 -c fsync=off &
 # After SIGTERM it would wait for its clients to leave.
 trap 'kill -INT $!; wait $!' TERM INT
