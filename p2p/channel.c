@@ -85,6 +85,9 @@ static void flush(struct p2p_channel *c)
         const int cause = n < 0 ? errno : EIO;
         if (n > 0)
             evbuffer_drain(c->out, (size_t)n);
+        else if (c->open && (cause == EPIPE || cause == ECONNRESET))
+            /* Its last frames may still wait here; reading reports the end behind them. */
+            evbuffer_drain(c->out, evbuffer_get_length(c->out));
         else if (cause != EAGAIN && cause != EINTR)
             fail(c, socket_failure(c, cause));
         else if (event_add(c->write, NULL) != 0)

@@ -536,12 +536,14 @@ static void on_halted(void *, const struct node_signer_answer *)
 {
 }
 
-/* The request leaves at once, and has no answer. */
+/* The request leaves at once.  Only the signer knows who is attached, while an answer is under way.
+ */
 void shell_remote_halt(struct node_shell *s)
 {
     if (s->remote != NULL)
-        (void)shell_remote_ask(s, &(struct node_signer_request){.kind = NODE_SIGNER_HALT},
-                               on_halted, NULL);
+        (void)node_signer_client_ask(s->remote->client,
+                                     &(struct node_signer_request){.kind = NODE_SIGNER_HALT},
+                                     on_halted, NULL);
 }
 
 /* ---- life */

@@ -38,8 +38,8 @@ bool shell_remote_disperse(struct node_shell *s, const struct node_relay_plan *p
 /* Any other request for a signature; likewise. */
 bool shell_remote_ask(struct node_shell *s, const struct node_signer_request *request,
                       node_signer_done done, void *ctx);
-/* Makes the signer halt too, or a standby would go on with the key.  Only an attached node does so:
- * a standby's own trouble must not stop a healthy validator. */
+/* Makes the signer halt too, or a standby would go on with the key.  It obeys only the attached
+ * node: a standby's own trouble must not stop a healthy validator. */
 void shell_remote_halt(struct node_shell *s);
 /* Fills the members about the remote signer. */
 void shell_remote_status(const struct node_shell *s, struct node_shell_status *out);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "node/shell/remote.h"
 #include "node/shell/shell_internal.h"
 #include "tests/node/signer_bed.h"
 
@@ -296,6 +297,26 @@ Test(shell_remote, a_halt_reaches_the_signer_which_then_serves_no_standby)
     start_remote(4, true);
     SHELL_BED_UNTIL(&bed, 20, says(4, "does not answer") || !status_of(4).view.detached);
     cr_expect(status_of(4).view.detached);
+    cr_expect_not_null(node_signer_server_halted_by(signer.server));
+}
+
+static void ignore(void *, const struct node_signer_answer *)
+{
+}
+
+Test(shell_remote, a_halt_reaches_the_signer_behind_requests_that_it_cannot_answer_any_more)
+{
+    start(2, true);
+    grow(1, 3);
+    for (uint32_t i = 0; i < 4; i++)
+        cr_assert(shell_remote_ask(bed.node[0].shell,
+                                   &(struct node_signer_request){.kind = NODE_SIGNER_REGISTER},
+                                   ignore, NULL));
+    shell_remote_halt(bed.node[0].shell);
+    shell_bed_stop(&bed, 0);
+    start_remote(4, true);
+    SHELL_BED_UNTIL(&bed, 20,
+                    node_signer_server_halted_by(signer.server) || !status_of(4).view.detached);
     cr_expect_not_null(node_signer_server_halted_by(signer.server));
 }
 
