@@ -620,6 +620,13 @@ static bool claim_transaction(struct l1_session *s, const char *tx)
         if (pays && !bridge_collect(s, params, NULL))
             return false;
         any = any || pays;
+        /* It could go on for ever with strangers' withdrawals, at the sender's cost. */
+        const json_t *claims = json_object_get(s->result, "claims");
+        if (pays && nth + 1u < count && !bridge_trusts_nodes(s) &&
+            session_is(json_array_get(claims, json_array_size(claims) - 1u), "status", "claimed"))
+            return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                                "one withdrawal is claimed, and only a remote node says that this "
+                                "transaction has further messages\nRun this again for the next");
     }
     return any || session_fail(s, NODE_EXIT_CHECK_FAILED,
                                "this transaction made no withdrawal\nFor a failed deposit use "

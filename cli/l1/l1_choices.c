@@ -71,7 +71,8 @@ static const char *unmet_flag(const struct l1_command *c, const struct deployed 
          td_wei_cmp(&is->stake_unit, &is->wanted->stake_unit) == 0},
         {"--inbox-rate", given->inbox_rate != NULL && !migrates,
          is->inbox_rate == wanted->inbox_rate},
-        {"--governance", given->governance != NULL && !upgrades, is->strict == wanted->stage2},
+        {"--governance", given->governance != NULL && !(upgrades && wanted->stage2),
+         is->strict == wanted->stage2},
         {"--back", given->back && !upgrades, td_wei_is_zero(&is->unbacked)}};
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++)
         if (flags[i].counts && !flags[i].holds)

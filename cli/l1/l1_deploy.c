@@ -304,6 +304,8 @@ static int deploy(struct deploying *d)
         say(d, "the chain is on L1 already");
         if (d->c->choices.proofs != NULL && !d->c->upgrade)
             say(d, "its kind of proof stays; only an upgrade changes that");
+        if (d->c->gift != NULL)
+            say(d, "nothing is paid, since only the deployment itself funds accounts");
         print_result(d, "already deployed");
         return NODE_EXIT_OK;
     }

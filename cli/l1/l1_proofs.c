@@ -25,7 +25,10 @@ int l1_wrap_key(struct l1_command *c, const struct node_l1_choices *choices,
     char text[NODE_SETUP_TEXT_BYTES];
     *out = NULL;
     if (choices->proofs != NODE_L1_PAIRING)
-        return NODE_EXIT_OK;
+        return p->setup_name == NULL && !c->provisional
+                   ? NODE_EXIT_OK
+                   : node_cli_fail(&p->cli, p->err, NODE_EXIT_USAGE, "%s is for pairing proofs",
+                                   c->provisional ? "--provisional" : "--setup");
     if (!development && !c->provisional)
         return node_cli_fail(
             &p->cli, p->err, NODE_EXIT_USAGE,

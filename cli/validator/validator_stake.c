@@ -355,8 +355,14 @@ int validator_raise_stake(struct validator_command *v, const char **refusal, str
     const bool active = v->own.state == NODE_STAKE_ACTIVE;
     struct td_wei more;
     *refusal = NULL;
-    if (td_wei_sub(&more, &total, active ? &v->own.amount : &v->own.present.amount) != TD_OK)
+    if (td_wei_sub(&more, &total, active ? &v->own.amount : &v->own.present.amount) != TD_OK) {
+        char text[NODE_AMOUNT_TEXT_BYTES];
         more = td_wei_of_u64(0);
+        if (active)
+            node_cli_warn(&v->l1.prover.cli, v->l1.prover.err,
+                          "nothing is sent: the stake is %s already, and the amount is its total",
+                          node_amount_print(text, &v->own.amount));
+    }
     if (active && td_wei_is_zero(&more))
         return NODE_EXIT_OK;
     const int code = validator_check_funds(v, &more);

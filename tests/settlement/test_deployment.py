@@ -431,6 +431,7 @@ class NewChain(Case):
         for flags, code, why in (([], 64, "--provisional"), (["--provisional"], 66, "SHA-256 1cc62978"),
                                  (["--provisional", "--setup", "development"], 78, "development chains only")):
             self.assertIn(why, self.deploy("--proofs", "pairing", *flags, code=code))
+        self.assertIn("is for pairing proofs", self.deploy("--setup", "development", code=64))
         said = self.deploy("--governor", STRANGER, "--open", "--council",
                            "".join(f"0x{i + 256:040x}, " for i in range(12)))
         self.assertIn("upgrade 21 d, short freeze 12 h", said)

@@ -62,7 +62,7 @@ class OldFolder(unittest.TestCase):
         asked = self.upgrade("stranger")
         self.assertEqual(asked["next"], "governor")
         sent = self.l1("eth_blockNumber")
-        self.assertEqual(self.upgrade("stranger", "--provisional"), asked, "the same calldata again")
+        self.assertEqual(self.upgrade("stranger"), asked, "the same calldata again")
         self.assertEqual(self.l1("eth_blockNumber"), sent, "and nothing is deployed twice")
         self.l1.send(GOVERNOR, asked["timelock"], asked["calldata"])
         self.assertEqual(self.upgrade()["next"], "timelock")
