@@ -62,16 +62,16 @@ static uint64_t less(uint64_t a, uint64_t b)
 
 /* ---- the quota */
 
-static void spend(struct node_quota *q, bool is_paid, uint64_t now_s)
+static void spend(struct node_quota *q, uint64_t now_s)
 {
     if (now_s / DAY_S > q->day)
         *q = (struct node_quota){.day = now_s / DAY_S};
-    ++*(is_paid ? &q->paid : &q->used);
+    q->used++;
 }
 
-static uint64_t quota_from(uint64_t day, uint64_t used, uint64_t per_day)
+static uint64_t quota_from(const struct node_quota *q, uint64_t per_day)
 {
-    return per_day == 0 ? NODE_DUE_NEVER : used < per_day ? 0 : (day + 1u) * DAY_S;
+    return per_day == 0 ? NODE_DUE_NEVER : q->used < per_day ? 0 : (q->day + 1u) * DAY_S;
 }
 
 /* ---- batches */
@@ -92,14 +92,14 @@ bool node_due_ends_batch(const struct node_open_batch *b, const struct node_quot
     if (!is_young(b, within_s))
         return b->demand != NODE_DEMAND_NONE;
     return within_s != 0 && b->demand >= NODE_DEMAND_FORCED &&
-           quota_from(ends->day, ends->used, urgent_per_day) <= b->last_s;
+           quota_from(ends, urgent_per_day) <= b->last_s;
 }
 
 void node_due_count_batch(struct node_quota *ends, const struct node_open_batch *b,
                           uint64_t within_s)
 {
     if (b->demand >= NODE_DEMAND_FORCED && is_young(b, within_s))
-        spend(ends, false, b->last_s);
+        spend(ends, b->last_s);
 }
 
 /* ---- proofs */
@@ -193,8 +193,9 @@ struct node_due node_due_proof(const struct node_unproven *u, const struct node_
     /* What is due anyway comes first, and so takes nothing from the quota. */
     const uint64_t lead = p->turns_s + proving_s(u, p) + node_due_batch_s(p->within_s) / 2u;
     const bool has_urgent = is_committed(&u->urgent, l1);
-    const uint64_t allowed_s = quota_from(proofs->day, proofs->used, p->urgent_per_day);
-    const uint64_t paid_s = quota_from(proofs->day, proofs->paid, p->urgent_per_day);
+    const uint64_t allowed_s = quota_from(proofs, p->urgent_per_day);
+    /* Nobody waits for these, so they leave half of the quota to those who do. */
+    const uint64_t paid_s = quota_from(proofs, p->urgent_per_day / 2u);
     due = node_due_deadline(u, p, l1);
     if (is_committed(&u->user, l1))
         advance(&due, later(u->user.at_s, less(u->user_since_s + p->within_s, lead)),
@@ -230,5 +231,5 @@ bool node_due_skips_turn(const struct node_due *next, const struct node_unproven
 void node_due_count_proof(struct node_quota *proofs, const struct node_due *due, uint64_t now_s)
 {
     if (due->at_s <= now_s && is_urgent(due))
-        spend(proofs, due->reason == NODE_DUE_FEES, now_s);
+        spend(proofs, now_s);
 }

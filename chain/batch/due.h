@@ -35,7 +35,6 @@ enum node_demand node_demand_of_request(uint8_t kind);
 /* Counts what is urgent, by days of UTC.  Zero it first. */
 struct node_quota {
     uint64_t day, used;
-    uint64_t paid; /* proofs that fees pay for; they have as many places again */
 };
 
 /* ---- a leader's part [P-17.3].  `within_s` and `urgent_per_day` are the policy's, below. */

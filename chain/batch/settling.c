@@ -100,7 +100,6 @@ enum td_error node_settling_decode(struct node_settling *out, const json_t *root
     const json_t *urgent = json_object_get(root, "urgentProofs");
     out->urgent_proofs.day = (uint64_t)json_integer_value(json_array_get(urgent, 0));
     out->urgent_proofs.used = (uint64_t)json_integer_value(json_array_get(urgent, 1));
-    out->urgent_proofs.paid = (uint64_t)json_integer_value(json_array_get(urgent, 2));
     const json_t *spent = json_object_get(root, "spent"), *pair;
     for (size_t i = 0; (pair = json_array_get(spent, i)) != NULL; i++)
         node_settling_spend(out, (uint64_t)json_integer_value(json_array_get(pair, 0)),

@@ -102,7 +102,7 @@ static void interview(const struct node_draft *d, struct node_genesis *g,
         set_key(g, report, "provenWithinMs",
                 ask(d, line,
                     "How soon must a withdrawal or any other transaction be proven?\n"
-                    "Half the time takes twice the gas; the first 24 withdrawals of a day do not "
+                    "Half the time takes twice the gas; up to 24 withdrawals a day do not "
                     "wait [1h]: "));
     omit_default_time(g);
     (void)snprintf(question, sizeof question,

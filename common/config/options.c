@@ -205,7 +205,7 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
              "workers go first"),
     INTEGER(PROVER_URGENT_PER_DAY, "prover", "urgent_per_day", "24", 0, 86400,
             "batches that end early, and proofs that begin at once, in a day of UTC: for "
-            "withdrawals and forced transactions; as many proofs again if fees pay for them"),
+            "withdrawals and forced transactions; fees that pay for a proof get at most half"),
     INTEGER(PROVER_MAX_LAG_BLOCKS, "prover", "max_lag_blocks", "86400", 0, 100000000,
             "unproven blocks at which no transactions are taken; 0: no limit"),
     /* A day of five million units a second. */

@@ -246,10 +246,9 @@ void settle_write_status(struct settle *s)
     json_object_set_new(root, "mockProofs", json_boolean(s->mock.on));
     json_object_set_new(root, "spent", spent(s));
     json_object_set_new(root, "lag", lag(&t->lag));
-    json_object_set_new(root, "urgentProofs",
-                        json_pack("[I,I,I]", (json_int_t)t->urgent_proofs.day,
-                                  (json_int_t)t->urgent_proofs.used,
-                                  (json_int_t)t->urgent_proofs.paid));
+    json_object_set_new(
+        root, "urgentProofs",
+        json_pack("[I,I]", (json_int_t)t->urgent_proofs.day, (json_int_t)t->urgent_proofs.used));
     json_object_set_new(root, "waits", text_of(s->waits));
     if (is_news(s, root))
         write_file(s, root);

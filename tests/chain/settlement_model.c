@@ -345,7 +345,6 @@ static void poll(struct world *w, uint32_t i)
     if (w->proven > d->unproven.first)
         node_due_count_proof(&d->proofs, &d->due, w->now_s);
     raise_to(&w->urgent_max, d->proofs.used);
-    raise_to(&w->urgent_max, d->proofs.paid);
     d->due = update(w, &d->unproven, w->proven, &d->proofs);
     commit(w, i);
     if (i < w->trial->provers)

@@ -99,10 +99,10 @@ Test(due, the_provers_half_of_the_fees_has_to_pay_for_the_proof)
     EXPECT(T + 1200u, "fees", 8);
 }
 
-Test(due, proofs_that_fees_pay_for_leave_the_quota_to_withdrawals)
+Test(due, proofs_that_fees_pay_for_leave_half_of_the_quota_to_withdrawals)
 {
     ADD(.demand = NODE_DEMAND_USER, .fees_wei = 2000, .proof_wei = 1000);
-    for (uint64_t i = 0; i < policy.urgent_per_day; i++) {
+    for (uint64_t i = 0; i < policy.urgent_per_day / 2u; i++) {
         EXPECT(T + 600u, "fees", 7);
         const struct node_due paid = node_due_proof(&unproven, &policy, &l1, &quota);
         node_due_count_proof(&quota, &paid, T + 700u);
