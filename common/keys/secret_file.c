@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/host/secret.h"
@@ -88,7 +89,7 @@ static bool is_credential(const char *path, const struct stat *opened)
     return inside;
 }
 
-static enum td_error check_access(const char *path, const struct stat *st,
+static enum td_error check_access(int fd, const char *path, const struct stat *st,
                                   struct node_keystore_error *error)
 {
     const unsigned mode = st->st_mode & 07777u, shared = mode & (S_IRWXG | S_IRWXO);
@@ -105,7 +106,9 @@ static enum td_error check_access(const char *path, const struct stat *st,
     if (shared == 0 || (shared == S_IRGRP && is_credential(path, st)))
         return TD_OK;
     const bool as_fs_group = shared == (S_IRGRP | S_IWGRP);
-    if (as_fs_group && node_group_is_private(st->st_gid))
+    /* With an ACL the group's bits are only a mask, which may be for anybody. */
+    if (as_fs_group && fgetxattr(fd, "system.posix_acl_access", NULL, 0) < 0 &&
+        node_group_is_private(st->st_gid))
         return TD_OK;
     return fail(error, TD_E_RANGE, "mode %04o lets others at the key; run: chmod 600 on it%s", mode,
                 shared == S_IRGRP ? " (the group may read only under $CREDENTIALS_DIRECTORY)"
@@ -169,7 +172,7 @@ enum td_error node_keystore_read(char out[NODE_KEYSTORE_BYTES_MAX], size_t *len,
     if (fstat(fd, &st) != 0)
         err = fail(error, TD_E_IO, "stat: %s", strerror(errno));
     else if (!standard)
-        err = check_access(path, &st, error);
+        err = check_access(fd, path, &st, error);
     const bool once = err == TD_OK && (standard || S_ISFIFO(st.st_mode)) && !isatty(fd);
     if (err == TD_OK && !(once && cache_get(out, len, &st))) {
         err = read_all(fd, out, len, error);
