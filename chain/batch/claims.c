@@ -35,7 +35,7 @@ struct node_claims_summary node_claims_read(const char *dir, const struct bft_se
     char path[PATH_MAX];
     struct node_claims_summary plain = {.unsure_turns = set->count > 0 ? set->count - 1u : 0};
     struct bft_bitmap provers = {}, unknown = {};
-    bool is_lacking = false;
+    bool is_lacking = false, is_standby = false;
     struct td_reader r;
     size_t len;
     uint8_t *bytes = td_file_read(path_of(path, dir), (size_t)NODE_CLAIMS_MAX * ENTRY_BYTES, &len);
@@ -52,7 +52,8 @@ struct node_claims_summary node_claims_read(const char *dir, const struct bft_se
         const uint8_t claim = td_get_u8(&r);
         const uint16_t member = bft_set_find(set, &validator);
         is_lacking |= claim == NODE_CLAIM_LACKING;
-        if (member == BFT_NO_SIGNER || claim == NODE_CLAIM_LACKING)
+        is_standby |= claim == NODE_CLAIM_STANDBY;
+        if (member == BFT_NO_SIGNER || claim == NODE_CLAIM_LACKING || claim == NODE_CLAIM_STANDBY)
             continue;
         bft_bitmap_add(&provers, member);
         if (claim == NODE_CLAIM_WORKERS)
@@ -63,7 +64,9 @@ struct node_claims_summary node_claims_read(const char *dir, const struct bft_se
     const bool is_whole = td_reader_finish(&r) == TD_OK;
     free(bytes);
     plain.is_lacking = is_whole && is_lacking;
+    plain.is_standby = is_whole && is_standby;
     return is_whole && is_claimed
-               ? (struct node_claims_summary){provers, bft_bitmap_count(&unknown), is_lacking}
+               ? (struct node_claims_summary){provers, bft_bitmap_count(&unknown), is_lacking,
+                                              is_standby}
                : plain;
 }

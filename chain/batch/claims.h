@@ -11,13 +11,14 @@
 
 #include "consensus/validators.h"
 
-/* One for each peer of a node. */
-#define NODE_CLAIMS_MAX 512u
+/* One for each peer of a node, and its own. */
+#define NODE_CLAIMS_MAX 513u
 
 enum node_claim {
     NODE_CLAIM_UNKNOWN, /* the peer's release cannot say */
     NODE_CLAIM_WORKERS,
     NODE_CLAIM_LACKING, /* unproven blocks, so it votes for no transactions [P-7.7] */
+    NODE_CLAIM_STANDBY, /* of this node itself: another one has the key, and so its turns */
 };
 
 struct node_claims {
@@ -38,6 +39,7 @@ struct node_claims_summary {
     /* Turns that can come before that of a prover, and whose members claim no workers. */
     uint32_t unsure_turns;
     bool is_lacking; /* any listed peer, since it may have joined after `set` */
+    bool is_standby;
 };
 
 /* `self` counts as claiming workers unless it is NULL.  With a missing or damaged file, nobody

@@ -11,6 +11,9 @@
 /* The least that a chain can name with the default nativePerGas. */
 #define CAPACITY_ASSUMED UINT64_C(640000)
 
+/* In this time a peer has seen a proof on L1, and has said that it needs none any more. */
+#define NOTICE_S 60u
+
 static const struct node_due NEVER = {.at_s = NODE_DUE_NEVER};
 
 static const struct {
@@ -152,6 +155,12 @@ void node_unproven_add(struct node_unproven *u, const struct node_due_policy *p,
         advance(&u->full, b->last_s, NODE_DUE_BLOCKS, u->first);
     if (nears(u->units, b->units, p->units_max))
         advance(&u->full, b->last_s, NODE_DUE_UNITS, u->first);
+}
+
+void node_due_note_claim(struct node_due_l1 *l1, bool is_lacking, uint64_t proof_s, uint64_t now_s)
+{
+    if (is_lacking && now_s >= proof_s + NOTICE_S)
+        l1->lacked_s = proof_s + NOTICE_S;
 }
 
 /* The time that provers at half the capacity take, if one more batch joins. */

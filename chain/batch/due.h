@@ -127,6 +127,10 @@ struct node_due_l1 {
     bool is_escaping;      /* a round is open, or the era is closed */
 };
 
+/* Sets l1->lacked_s, which the caller clears at each proof.  A claim counts until then: one that
+ * was taken back once its proof had begun would otherwise escape the quota. */
+void node_due_note_claim(struct node_due_l1 *l1, bool is_lacking, uint64_t proof_s, uint64_t now_s);
+
 /* When waiting becomes unsafe.  A daily budget yields to this. */
 struct node_due node_due_deadline(const struct node_unproven *u, const struct node_due_policy *p,
                                   const struct node_due_l1 *l1);

@@ -9,7 +9,7 @@
 #include "common/codes.h"
 #include "node/run/run_internal.h"
 
-static_assert(NODE_CLAIMS_MAX >= P2P_PEERS_MAX);
+static_assert(NODE_CLAIMS_MAX > P2P_PEERS_MAX);
 
 /* After a start the last run's list holds for so many seconds: without peers, this node would take
  * itself for the only prover. */
@@ -48,6 +48,10 @@ void run_exchange_claims(struct run *r, bool has_workers)
     if (++r->claims_looks <= CONNECT_LOOKS || r->settled_ms == 0)
         return;
     list_claims(&claims, net);
+    struct node_shell_status status;
+    node_shell_status(r->shell, &status);
+    if (status.is_standby)
+        claims.list[claims.count++] = (typeof(claims.list[0])){.claim = NODE_CLAIM_STANDBY};
     td_keccak256(&hash, claims.list, claims.count * sizeof claims.list[0]);
     if (td_hash_eq(&hash, &r->claims_written))
         return;

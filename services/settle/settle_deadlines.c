@@ -34,7 +34,10 @@ static bool find_place(struct settle *s, const struct node_archive_batch *b, uin
         s->signers.count = 0;
         return false;
     }
-    *place = s->hurry ? 0 : node_turn_place(&s->signers, settle_leader_of(b), &s->config.validator);
+    *place = s->hurry ? 0
+             : settle_claims(s, &s->signers).is_standby
+                 ? s->signers.count
+                 : node_turn_place(&s->signers, settle_leader_of(b), &s->config.validator);
     return true;
 }
 

@@ -14,8 +14,6 @@
 #define REQUESTS_MAX 1024u
 /* Requests that L1 does not show so many times count as deposits, until it does. */
 #define TRIES_MAX 3u
-/* In this time a peer has seen a proof on L1, and has said that it needs none any more. */
-#define NOTICE_S 60u
 
 /* Stored proofs go on as they do in the freeze, and release 0.1's contracts cannot say when a
  * request is overdue. */
@@ -202,13 +200,14 @@ void settle_due_step(struct settle *s)
     if (d->unproven.is_begun && s->now.proven > d->unproven.sum.first) {
         node_due_count_proof(&s->told.urgent_proofs, &d->proof, s->l1.head.time);
         d->proof_seen_s = s->l1.head.time;
+        d->l1.lacked_s = 0;
     }
     if (settle_is_upgraded(s) &&
         (node_profile_proven_within_s(s->config.genesis) != 0 || s->budget.daily_gwei != 0))
         read_limits(s);
     const struct node_claims_summary claims = settle_claims(s, &s->lag.signers);
     read_policy(s, claims.unsure_turns);
-    d->l1.lacked_s = claims.is_lacking ? d->proof_seen_s + NOTICE_S : 0;
+    node_due_note_claim(&d->l1, claims.is_lacking, d->proof_seen_s, s->l1.head.time);
     d->l1.committed = s->now.committed;
     d->l1.is_escaping = s->round.due > 0 || s->era.closed != 0;
     d->proof = update(s, &d->unproven, s->now.proven, &s->told.urgent_proofs);

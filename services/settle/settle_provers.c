@@ -25,8 +25,10 @@ struct node_claims_summary settle_claims(const struct settle *s, const struct bf
 uint32_t settle_prover_place(const struct settle *s, const struct bft_set *set,
                              const struct node_archive_batch *b)
 {
-    const struct bft_bitmap provers = settle_claims(s, set).provers;
-    return node_turn_place_among(set, settle_leader_of(b), &provers, &s->config.validator);
+    const struct node_claims_summary claims = settle_claims(s, set);
+    return claims.is_standby ? set->count
+                             : node_turn_place_among(set, settle_leader_of(b), &claims.provers,
+                                                     &s->config.validator);
 }
 
 struct td_addr settle_prover_at(const struct settle *s, const struct bft_set *set,

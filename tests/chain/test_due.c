@@ -129,6 +129,17 @@ Test(due, a_validator_that_lacks_blocks_gets_a_proof_of_all_that_is_committed)
     EXPECT(T + 11u * HOUR - 300u, "empty", 7);
 }
 
+Test(due, a_claim_counts_until_the_next_proof_unless_the_last_one_has_just_met_it)
+{
+    ADD();
+    l1.committed = 8;
+    node_due_note_claim(&l1, true, T + 1000u, T + 1059u);
+    EXPECT(T + 11u * HOUR - 300u, "empty", 7);
+    node_due_note_claim(&l1, true, T + 1000u, T + 1060u);
+    node_due_note_claim(&l1, false, T + 1000u, T + 1100u);
+    EXPECT(T + 1060u, "snapshot", 7);
+}
+
 Test(due, a_proof_begins_early_by_the_turns_that_may_pass)
 {
     policy.turns_s = 1800;

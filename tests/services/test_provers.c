@@ -54,6 +54,12 @@ Test(provers, the_only_one_waits_for_nobody_whoever_has_led)
             cr_expect_eq(place_of(2, 1, leader), 0, "leader %u of %u", leader, set.count);
 }
 
+Test(provers, a_standby_leaves_its_validators_turn_to_the_node_that_signs)
+{
+    hear(&(struct td_addr){}, NODE_CLAIM_STANDBY);
+    cr_expect_eq(place_of(2, 1, 2), set.count);
+}
+
 Test(provers, one_without_workers_comes_after_those_with_some)
 {
     hear(&set.v[3].addr, NODE_CLAIM_WORKERS);
