@@ -40,7 +40,7 @@ signer:
 
 follower:
   replicas: 0
-  # Optional: a Secret whose key `endpoints` has L1's URLs, with commas.
+  # Optional: a Secret whose key `endpoints` has L1's URLs, with commas.  It may have `beacon` too, for l1.beacon.
   l1Secret: ""
   # Names under which users reach JSON-RPC, besides those of the Service RELEASE-rpc.
   hosts: []
@@ -87,6 +87,17 @@ backup:
   keep: 7
   # A node with an empty volume starts from the newest copy.  Every node then mounts the claim.
   restore: false
+  # POD: LABEL.  At its next start that pod moves its chain database to the folder old.LABEL, once for each label.
+  replace: {}
+
+# Who else may connect, each a list like a NetworkPolicy's `from`.  It needs a network plugin that enforces policies.
+allow:
+  # To a validator's JSON-RPC.  Empty: it listens on loopback.
+  rpc: []
+  # To health, metrics and the dashboard, of every part.
+  ops: []
+  # To the release's PostgreSQL, such as the workers of another release.
+  jobStore: []
 
 # A PodMonitor and a PrometheusRule, which need the Prometheus Operator.
 monitoring:

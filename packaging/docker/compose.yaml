@@ -8,8 +8,8 @@ x-tandem: &tandem
   volumes: ["./home:/var/lib/tandem"]
   environment:
     CREDENTIALS_DIRECTORY: /run/secrets
-  # Not without end: a stored safety halt or a wrong configuration ends each start at once.
-  restart: on-failure:10
+  # on-failure would leave it down after a reboot.  A safety halt is stored, and ends each later start at once.
+  restart: unless-stopped
   # Process 1 would ignore a SIGTERM that comes before its handler.
   init: true
   # A node finishes the calls that have begun, and a worker waits a minute for a job store that hangs.

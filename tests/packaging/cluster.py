@@ -3,7 +3,7 @@
 
 As a kubelet would, sync() mounts Secrets and volumes for the pod's fsGroup, runs init containers first, restarts
 containers, and reports readiness. In place of kube-proxy and DNS, a pod has the addresses of its Services, whose names
-are in /etc/hosts. Nothing schedules: requests, affinities and access modes are only validated."""
+are in /etc/hosts. Nothing schedules: requests, affinities, access modes and NetworkPolicies are only validated."""
 import base64
 import copy
 import json
@@ -42,6 +42,7 @@ class Pod:
         self.labels, self.folder = pod["metadata"]["labels"], cluster.folder / pod["metadata"]["uid"]
         self.stages = [[container] for container in self.spec.get("initContainers", [])] + [self.spec["containers"]]
         self.ready, self.errors, self.started, self.prepared = False, {}, time.monotonic(), ""
+        self.passes = 0
         self.network = cluster.network_of(self.labels)
         self.volumes = [{"name": one["name"], "hostPath": {"path": str(self.mount(one))}}
                         for one in self.spec.get("volumes", [])]
@@ -62,12 +63,14 @@ class Pod:
 
     def value(self, variable):
         if key := variable.get("valueFrom", {}).get("secretKeyRef"):
-            return dict(self.cluster.data(key["name"], True))[key["key"]].decode()
+            data = dict(self.cluster.data(key["name"], True))
+            return None if key.get("optional") and key["key"] not in data else data[key["key"]].decode()
         return self.name if "valueFrom" in variable else variable.get("value", "")
 
     def play(self):
         containers = [{key: copy.deepcopy(one[key]) for key in ("name", "image", "command", "args") if key in one}
-                      | {"env": [{"name": each["name"], "value": self.value(each)} for each in one.get("env", [])],
+                      | {"env": [{"name": each["name"], "value": value} for each in one.get("env", [])
+                                 if (value := self.value(each)) is not None],
                          "volumeMounts": [*one.get("volumeMounts", []), {"name": "hosts", "mountPath": "/etc/hosts"}],
                          "securityContext": self.spec["securityContext"] | one["securityContext"]}
                       for one in self.stages[0]]
@@ -118,7 +121,8 @@ class Pod:
                 self.there("podman", "start", *(f"{self.name}-{name}" for name in ended))
                 self.started = time.monotonic()
         elif len(self.stages) == 1 and self.spec["restartPolicy"] != "Never" and not self.ready:
-            if self.probe() is None:
+            self.passes = self.passes + 1 if self.probe() is None else 0
+            if self.passes >= self.spec["containers"][0].get("readinessProbe", {}).get("successThreshold", 1):
                 self.report("Running", True)
 
     def stop(self):

@@ -88,9 +88,12 @@ class Walk:
         got, log = self.cluster.until(f"{prefix} fails", error)
         check(got == code and cause in log[-2048:], f"{prefix} ends with {got}: {log.splitlines()[-1]}")
 
+    def waits_with(self, prefix, text):
+        pod = self.cluster.pod(prefix)
+        return pod and len(pod.stages) == 2 and text in pod.log(pod.stages[0][0]["name"])
+
     def waits_for_guard(self, name):
-        pod = self.cluster.pod(f"{name}-signer-0")
-        return pod and len(pod.stages) == 2 and "waiting for the sign guard" in pod.log("wait-for-sign-guard")
+        return self.waits_with(f"{name}-signer-0", "waiting for the sign guard")
 
     def send_genesis(self):
         for name in NAMES:
@@ -174,6 +177,14 @@ class Walk:
         self.until("a follower with an empty volume is ready", lambda: self.is_ready("public-follower-0"))
         check("checked and restored" in self.cluster.pod("public-follower-0").prepared, "it began with the backup")
 
+        old = self.cluster.pod("public-follower-0")
+        (volume / "data/kept").touch()
+        self.follow("v2", "kubernetes.md#Back up and restore", 2)
+        self.until("a follower whose database is replaced is ready",
+                   lambda: self.cluster.pod("public-follower-0") != old and self.is_ready("public-follower-0"))
+        check("checked and restored" in self.cluster.pod("public-follower-0").prepared, "it has the backup")
+        check(any(volume.glob("old.damaged-*/chain.db")) and (volume / "data/kept").exists(), "and has lost no file")
+
     @contextlib.contextmanager
     def without_pod(self, name):
         kubectl("scale", f"statefulset/{name}", "--replicas=0")
@@ -192,6 +203,15 @@ class Walk:
         podman.podman("kill", "v3-node-0-node", "v3-node-0-settle", "v3-signer-0-signer")
         self.until("killed pods sign again", lambda: (now := self.status("v3-peers-0")).get("latest", 0) > before + 20
                    and now["duty"]["state"] == "signing")
+
+    def lift_a_halt(self):
+        for claim in ("v3-signer", "data-v3-node-0"):
+            (self.cluster.volume(claim) / "guard.db.halt").write_text("a planted cause\n")
+        self.follow("v3", "kubernetes.md#Safety halt")
+        self.until("halted pods wait, with the cause",
+                   lambda: all(self.waits_with(pod, "a planted cause") for pod in ("v3-signer-0", "v3-node-0")))
+        self.follow("v3", "kubernetes.md#Safety halt", 1)
+        self.until("with the halt lifted they sign again", lambda: self.signs("v3"))
 
     def try_to_sign_twice(self):
         kubectl("scale", "statefulset/v4-signer", "--replicas=2")
@@ -257,7 +277,7 @@ def main():
             say("the image is built, and the API server runs")
             walk = Walk(folder, cluster)
             for step in (walk.found, walk.serve_and_withdraw, walk.update, walk.back_up, walk.fill_and_kill,
-                         walk.try_to_sign_twice, walk.prove, walk.lack_a_file):
+                         walk.lift_a_halt, walk.try_to_sign_twice, walk.prove, walk.lack_a_file):
                 step()
         except (SystemExit, AssertionError):
             for pod in cluster.pods.values():

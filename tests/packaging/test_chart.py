@@ -1,19 +1,23 @@
 #!/usr/bin/env python3
-"""What `helm template` makes of the chart, and which values it refuses. pods_job.py runs the result."""
+"""What `helm template` makes of the chart, and which values it refuses, and what its init containers do to a volume.
+pods_job.py runs the result."""
 import json
+import os
 import re
 import sys
 import unittest
 
 from tests.lib.counted import run_counted
+from tests.lib.machines import commands
 from tests.lib.paths import ROOT, scratch
 from tests.packaging.prefix import CHART, KUBERNETES
-from tools.lib.process import run
+from tools.lib.process import Process, run
 
 GENESIS = {"validators": [{}], "l1": {"contract": "0x" + "c0" * 20}}
 VALIDATOR = "image=tandem", "validator.nodes={a,b}", "signer.secret=s"
 ALL = (*VALIDATOR, "follower.replicas=2", "workers.replicas=1", "workers.maxReplicas=9", "workers.gpus=2",
-       "jobStore.secret=j", "backup.claim=copies", "monitoring.enabled=true")
+       "jobStore.secret=j", "backup.claim=copies", "monitoring.enabled=true", "follower.l1Secret=l1",
+       "allow.ops[0].podSelector.matchLabels.app=prometheus")
 
 
 def template(*settings, genesis=GENESIS, code=0, name="v"):
@@ -36,10 +40,28 @@ def variables(container):
     return {variable["name"]: variable.get("value") for variable in container["env"]}
 
 
+def admitted(found, part):
+    """By port, who may connect to that part's pods; an absent port is closed."""
+    policy = found[f"NetworkPolicy/v-{part}"]["spec"]
+    (pods,) = (one["spec"] for name, one in found.items() if name in (f"StatefulSet/v-{part}", f"Deployment/v-{part}"))
+    assert policy["podSelector"] == pods["selector"] and policy["policyTypes"] == ["Ingress"]
+    return {port["port"]: rule.get("from") or "all" for rule in policy.get("ingress") or [] for port in rule["ports"]}
+
+
+def pods_with(**labels):
+    return {"podSelector": {"matchLabels": labels}}
+
+
+def own(part):
+    return pods_with(**{f"app.kubernetes.io/{key}": value
+                        for key, value in (("name", "tandem"), ("instance", "v"), ("component", part))})
+
+
 class Chart(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.all = objects(*ALL, "options.storage.cache_bytes=4294967296", r"validator.options.p2p\.peers={x,y}")
+        cls.plain = objects(*VALIDATOR, "workers.replicas=1,jobStore.secret=j", genesis={"validators": [{}]})
         cls.pods = {name: pod for name, one in cls.all.items() if "spec" in one and (pod := pod_of(one))}
 
     def test_values_that_are_refused(self):
@@ -56,6 +78,12 @@ class Chart(unittest.TestCase):
                 ("signer.secret=", "signer.secret is missing"),
                 ("jobStore.secret=", "jobStore.secret is missing"),
                 ("jobStore.address=postgresql://me:open@db/proofs", "has a password"),
+                ("options.l1.endpoints=https://l1/key", "l1.endpoints may hold an API key"),
+                (r"follower.options.l1\.beacon={https://l1/key}", "l1.beacon may hold an API key"),
+                ("allow.ops=null", "needs allow.ops"),
+                ("allow.rpc[0].podselector.matchLabels.app=x", "podselector"),
+                ("backup.replace.v-node-2=damaged", "no node or follower"),
+                ("backup.replace.v-node-0=../damaged", "v-node-0"),
                 ("image=", "image is missing"),
                 ("workers.replicas=10", "between 1 and itself"),
                 ("backup.keep=0", "keep"),
@@ -88,8 +116,35 @@ class Chart(unittest.TestCase):
         self.assertEqual([variables(worker)[f"TANDEM_PROVER_{key}"] for key in ("MODE", "DEVICES")], ["cuda", "0,1"])
         self.assertNotIn("replicas", self.all["Deployment/v-worker"]["spec"], "an upgrade would undo the scaling")
 
+    def test_only_peers_reach_a_validator_by_default(self):
+        for part, ports in (("node", {30645: "all"}), ("signer", {30646: [own("node")]}), ("worker", {}), ("fleet", {}),
+                            ("jobs", {5432: [own("node"), own("worker"), own("fleet")]})):
+            self.assertEqual(admitted(self.plain, part), ports, part)
+        node = variables(pod_of(self.plain["StatefulSet/v-node"])["containers"][0])
+        self.assertEqual((node["TANDEM_RPC_HTTP"], node["TANDEM_RPC_WS"]), ("127.0.0.1:8645", "127.0.0.1:8646"))
+
+    def test_values_name_who_else_may_connect(self):
+        found = objects(*ALL, *(f"allow.{key}[0].podSelector.matchLabels.app={key}" for key in ("rpc", "jobStore")))
+        ops, rpc = [pods_with(app="prometheus")], [pods_with(app="rpc")]
+        for part, ports in (("node", {30645: "all", 8645: rpc, 8646: rpc, 9645: ops}),
+                            ("follower", {30645: "all", 8645: "all", 8646: "all", 9645: ops}),
+                            ("signer", {30646: [own("node")]}), ("worker", {9647: ops}), ("fleet", {9645: ops})):
+            self.assertEqual(admitted(found, part), ports, part)
+        self.assertIn(pods_with(app="jobStore"), admitted(found, "jobs")[5432])
+        self.assertNotIn("TANDEM_RPC_HTTP", variables(pod_of(found["StatefulSet/v-node"])["containers"][0]))
+
+    def test_a_node_is_ready_after_30_seconds_of_health(self):
+        probe = self.pods["StatefulSet/v-node"]["containers"][0]["readinessProbe"]
+        self.assertGreaterEqual((probe.get("successThreshold", 1) - 1) * probe["periodSeconds"], 30)
+
+    def test_a_follower_takes_the_urls_of_l1_from_its_secret(self):
+        (follower,) = self.pods["StatefulSet/v-follower"]["containers"]
+        keys = {one["name"]: one.get("valueFrom", {}).get("secretKeyRef") for one in follower["env"]}
+        self.assertEqual(keys["TANDEM_L1_ENDPOINTS"], {"name": "l1", "key": "endpoints"})
+        self.assertEqual(keys["TANDEM_L1_BEACON"], {"name": "l1", "key": "beacon", "optional": True})
+
     def test_a_chain_without_l1_does_not_settle(self):
-        pod = pod_of(objects(*VALIDATOR, genesis={"validators": [{}]})["StatefulSet/v-node"])
+        pod = pod_of(self.plain["StatefulSet/v-node"])
         for one, names in ((pod, ["node"]), (self.pods["StatefulSet/v-node"], ["node", "settle"])):
             self.assertEqual([container["name"] for container in one["containers"]], names)
 
@@ -102,6 +157,86 @@ class Chart(unittest.TestCase):
     def test_its_version_is_the_programs(self):
         version = re.search(r"version: '([\d.]+)", (ROOT / "meson.build").read_text())[1]
         self.assertIn(f"\nversion: {version}\n", (CHART / "Chart.yaml").read_text())
+
+
+class Volume(unittest.TestCase):
+    """prepare.sh, and the manual's commands. Stand-ins for `tandem` and `kubectl` record their arguments."""
+
+    def setUp(self):
+        self.folder = self.enterContext(scratch())
+        self.home = self.folder / "home"
+        for name in ("tandem.toml", "password", "transport.key", "envelope.key", "validator.json"):
+            self.write(f"signer/0/{name}")
+            if name != "validator.json":
+                self.write(f"node/0/{name}")
+        for name in ("tandem", "kubectl", "helm"):
+            self.write(f"bin/{name}", f'#!/bin/sh\necho "$*" >>{self.folder}/calls\n'
+                       '[ "$1" != exec ] || exit "$EXEC"\ncase "$*" in */dev/stdin*) cat;; esac\n').chmod(0o755)
+        self.write("files/prepare.sh", (CHART / "scripts/prepare.sh").read_text())
+        self.env = {"PATH": f"{self.folder}/bin:{os.environ['PATH']}", "TANDEM_HOME": self.home, "NAMESPACE": "default"}
+
+    def write(self, name, text=""):
+        (path := self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        return path
+
+    def prepare(self, start, part):
+        env = self.env | {"POD": f"v-{part}-0", "CREDENTIALS_DIRECTORY": self.folder / part}
+        return start("bash", self.folder / "files/prepare.sh", part, env=env)
+
+    def test_a_halted_pod_waits_with_the_cause(self):
+        guard = self.write("home/guard.db", "signed")
+        for part in ("signer", "node", "follower"):
+            with self.subTest(part):
+                halt = self.write("home/guard.db.halt", "T1004 conflicting certificates\n")
+                with self.prepare(Process, part) as init:
+                    init.until("the cause", lambda: "T1004 conflicting certificates" in init.text())
+                    self.assertIsNone(init.poll())
+                    halt.unlink()
+                    self.assertEqual((init.wait(), guard.read_text()), (0, "signed"))
+
+    def test_only_the_database_is_replaced_and_only_once(self):
+        files = objects(*ALL, "backup.replace.v-node-0=a,backup.replace.v-follower-0=b")["ConfigMap/v-files"]["data"]
+        for name, text in files.items():
+            self.write(f"files/{name}", text)
+        kept = [self.write(f"home/{name}") for name in ("guard.db", "data/l1/witness", "data/jobs.db")]
+        for part, label in (("node", "a"), ("follower", "b")):
+            old = [self.write(f"home/data/chain.db{end}") for end in ("", "-wal", ".pages/0")]
+            self.prepare(run, part)
+            for path in old:
+                self.assertFalse(path.exists(), path)
+                self.assertTrue((self.home / f"old.{label}" / path.relative_to(self.home / "data")).exists(), path)
+            run("rm", "-r", self.home / f"old.{label}")
+            new = self.write("home/data/chain.db")
+            self.prepare(run, part)
+            self.assertTrue(all(path.exists() for path in (new, *kept)), part)
+
+    def type(self, heading, block, **env):
+        return run("bash", "-c", "\n".join(commands("kubernetes.md", heading)[block]), cwd=self.folder,
+                   env=self.env | env, code=None).stdout
+
+    def test_the_manual_keeps_a_guard_that_has_not_arrived(self):
+        guard = self.write("signer/guard.db")
+        for status in (1, 0):
+            self.type("Install a validator", 1, EXEC=status)
+            self.assertEqual(guard.exists(), status != 0)
+
+    def test_the_manual_passes_no_secret_as_an_argument(self):
+        for heading, pattern in (("Prove", "[0-9a-f]{32}"), ("Serve JSON-RPC", "https://l1/key")):
+            self.assertRegex(self.type(heading, 0, L1="https://l1/key"), rf"\A{pattern}\Z")
+            self.assertNotRegex((self.folder / "calls").read_text(), pattern)
+
+
+class Hosts(unittest.TestCase):
+    def test_compose_starts_every_service_after_a_reboot(self):
+        said = run(KUBERNETES / "yq", "-o=json", "explode(.) | .services", ROOT / "packaging/docker/compose.yaml")
+        self.assertEqual([service["restart"] for service in said.json().values()], ["unless-stopped"] * 3)
+
+    def test_each_job_store_has_connections_for_50_gpus(self):
+        for path in ("packaging/docker/compose.fleet.yaml", "packaging/chart/scripts/postgres.sh",
+                     "docs/operate/found.md"):
+            limit = re.search(r"max_connections[= ](\d+)", (ROOT / path).read_text())
+            self.assertGreater(int(limit[1]) if limit else 100, 50 * 17, path)
 
 
 if __name__ == "__main__":

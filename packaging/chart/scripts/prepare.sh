@@ -3,6 +3,7 @@
 set -eu -o pipefail
 shopt -s nullglob
 umask 077
+FILES=${0%/*}
 cd "$TANDEM_HOME"
 
 fail() {
@@ -20,6 +21,30 @@ link_secret() {
         ln -sfn "$secret/${file##*/}" "$file"
     done
     [ ! -f "$secret/key.json" ] || ln -sfn "$secret/key.json" l1/key.json
+}
+
+# The daemon would end at once, and leave no container in which to lift the halt.
+wait_while_halted() {
+    [ -e guard.db.halt ] || return 0
+    echo "halted for safety: $(<guard.db.halt)"
+    echo 'waiting while guard.db.halt exists: see docs/operate/kubernetes.md, "Safety halt"'
+    while [ -e guard.db.halt ]; do sleep 1; done
+}
+
+# Only chain.db*: no backup has the witnesses in data/l1, or the copy of the guard.
+set_aside_if_asked() {
+    local label old=(data/chain.db*)
+    [ -s "$FILES/replace.$POD" ] || return 0
+    label=$(<"$FILES/replace.$POD")
+    ! grep -qsxF "$label" replaced || return 0
+    if [ ${#old[@]} != 0 ]; then
+        mkdir -p "old.$label"
+        mv -v "${old[@]}" "old.$label"
+        sync data "old.$label"
+    fi
+    # Last, so that a killed pod moves the rest at its next start.
+    echo "$label" >>replaced
+    sync replaced .
 }
 
 restore_if_empty() {
@@ -43,19 +68,24 @@ wait_for_guard() {
     while grep -qsx tandem /proc/[0-9]*/comm; do sleep 1; done
 }
 
-ln -sfn /etc/tandem/genesis.json genesis.json
+ln -sfn "$FILES/genesis.json" genesis.json
 case $1 in
     signer)
         link_secret keys/validator.json
+        wait_while_halted
         wait_for_guard
         ;;
     node)
         [ ! -e "$CREDENTIALS_DIRECTORY/${POD##*-}/validator.json" ] ||
             fail "the Secret of $POD has validator.json, which only the signer may have"
         link_secret keys/envelope.key
+        wait_while_halted
+        set_aside_if_asked
         restore_if_empty
         ;;
     follower)
+        wait_while_halted
+        set_aside_if_asked
         tandem init
         restore_if_empty
         ;;

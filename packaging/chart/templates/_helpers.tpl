@@ -101,7 +101,7 @@ storageClassName: {{ quote . }}
 {{- end }}
 {{- end }}
 
-{{/* (list PORT READINESS).  Readiness is a command, whose output, unlike a page, reaches the pod's events. */}}
+{{/* (list PORT READINESS PASSES).  Readiness is a command, whose output, unlike a page, reaches the pod's events. */}}
 {{- define "tandem.probes" -}}
 # A node loads its whole state before it listens.
 startupProbe:
@@ -115,9 +115,10 @@ livenessProbe:
   failureThreshold: 6
 readinessProbe:
   exec:
-    command: [bash, /etc/tandem/probe.sh, "{{ first . }}", {{ last . }}]
+    command: [bash, /etc/tandem/probe.sh, "{{ first . }}", {{ index . 1 }}]
   timeoutSeconds: 5
   periodSeconds: 5
+  successThreshold: {{ last . }}
 {{- end }}
 
 {{- define "tandem.nodePorts" -}}

@@ -9,7 +9,11 @@ env:
   - name: TANDEM_L1_ENDPOINTS
     valueFrom:
       secretKeyRef: {name: {{ quote . }}, key: endpoints}
+  - name: TANDEM_L1_BEACON
+    valueFrom:
+      secretKeyRef: {name: {{ quote . }}, key: beacon, optional: true}
   {{- end }}
+  - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
 volumeMounts:
   {{- include "tandem.homeMounts" . | nindent 2 }}
 {{- end }}
@@ -39,7 +43,7 @@ spec:
           args: [start]
           {{- include "tandem.nodePorts" . | nindent 10 }}
           {{- /* Users must not get a stale head. */}}
-          {{- include "tandem.probes" (list 9645 "/readyz") | nindent 10 }}
+          {{- include "tandem.probes" (list 9645 "/readyz" 1) | nindent 10 }}
           resources: {{ toJson .Values.follower.resources }}
           {{- include "tandem.followerContainer" . | nindent 10 }}
       volumes:

@@ -49,6 +49,9 @@
     {{- if has $name $owned }}
       {{- fail (printf "options: the chart sets %s, and its volumes, ports and sign guard rely on that" $name) }}
     {{- end }}
+    {{- if has $name (list "l1.endpoints" "l1.beacon") }}
+      {{- fail (printf "options: %s may hold an API key, which every reader of pods would see: put it into a node's tandem.toml, or into follower.l1Secret" $name) }}
+    {{- end }}
   {{- end }}
 {{- end }}
 
@@ -63,6 +66,18 @@
 {{- end }}
 {{- if and $v.workers.maxReplicas (or (not $v.workers.replicas) (lt (int $v.workers.maxReplicas) (int $v.workers.replicas))) }}
   {{- fail "workers.maxReplicas needs workers.replicas between 1 and itself" }}
+{{- end }}
+{{- if and $v.monitoring.enabled (not $v.allow.ops) }}
+  {{- fail "monitoring.enabled needs allow.ops: name Prometheus's pods there, or the NetworkPolicies keep it out" }}
+{{- end }}
+{{- $pods := list }}
+{{- range $part, $count := dict "node" (len $nodes) "follower" (int $v.follower.replicas) }}
+  {{- range until $count }}{{ $pods = append $pods (printf "%s-%s-%d" $.Release.Name $part .) }}{{ end }}
+{{- end }}
+{{- range $pod, $label := $v.backup.replace }}
+  {{- if and $label (not (has $pod $pods)) }}
+    {{- fail (printf "backup.replace: %s is no node or follower of this release: correct the name, or set its label to \"\"" $pod) }}
+  {{- end }}
 {{- end }}
 {{- if and $v.backup.restore (not $v.backup.claim) }}
   {{- fail "backup.restore needs backup.claim" }}

@@ -1,8 +1,10 @@
 {{- define "tandem.validatorContainer" -}}
 {{ include "tandem.container" .Values.image }}
 env:
+  {{- /* Closed even where no network plugin enforces the policy. */}}
+  {{- $defaults := empty .Values.allow.rpc | ternary (dict "rpc.http" "127.0.0.1:8645" "rpc.ws" "127.0.0.1:8646") dict }}
   {{- /* Proving stays on without a job store too, so that workers added later have the earlier witnesses. */}}
-  {{- include "tandem.env" (list $ .Values.validator dict) | nindent 2 }}
+  {{- include "tandem.env" (list $ .Values.validator $defaults) | nindent 2 }}
   {{- if .Values.jobStore.secret }}
   {{- include "tandem.jobStoreEnv" . | nindent 2 }}
   {{- end }}
@@ -23,8 +25,6 @@ metadata:
   {{- include "tandem.metadata" $part | nindent 2 }}
 spec:
   replicas: {{ len .Values.validator.nodes }}
-  # A node that has just started does not know yet whether it is behind.
-  minReadySeconds: 30
   {{- include "tandem.statefulSet" $part | nindent 2 }}
     spec:
       {{- include "tandem.pod" (list $ .Values.validator) | nindent 6 }}
@@ -41,7 +41,9 @@ spec:
         - name: node
           args: [start]
           {{- include "tandem.nodePorts" . | nindent 10 }}
-          {{- include "tandem.probes" (list 9645 "/localz") | nindent 10 }}
+          {{- /* A node that has just started does not know yet whether it is behind.  Drains ignore minReadySeconds,
+                 and an initial delay would be spent while the state loads. */}}
+          {{- include "tandem.probes" (list 9645 "/localz" 7) | nindent 10 }}
           resources: {{ toJson .Values.validator.resources }}
           {{- include "tandem.validatorContainer" . | nindent 10 }}
         {{- if include "tandem.hasL1" . }}

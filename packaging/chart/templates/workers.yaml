@@ -41,7 +41,7 @@ spec:
             - {name: NVIDIA_DRIVER_CAPABILITIES, value: "compute,utility"}
           ports:
             - {name: ops, containerPort: 9647}
-          {{- include "tandem.probes" (list 9647 "/readyz") | nindent 10 }}
+          {{- include "tandem.probes" (list 9647 "/readyz" 1) | nindent 10 }}
           resources: {{ toJson $resources }}
           volumeMounts:
             {{- include "tandem.homeMounts" . | nindent 12 }}
