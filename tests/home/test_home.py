@@ -5,6 +5,7 @@ import grp
 import json
 import os
 import socket
+import struct
 import sys
 import unittest
 
@@ -186,6 +187,12 @@ class Home(unittest.TestCase):
         for group, groups, code in ((nameless, [nameless], 0), (0, [], 0), (nameless, [], 77), (shared, [shared], 77)):
             self.expect(code, after_mounting(group, groups, "init"), "fsGroup" if code else "")
             self.assertEqual("others can look" in after_mounting(group, groups, "doctor").stdout, code != 0)
+        self.expect(0, after_mounting(0, [], "init"))
+        # The owner, one more user, the group, the mask and others, as `setfacl -m u:4321:rw` stores them.
+        entries = (1, 6, -1), (2, 6, 4321), (4, 6, -1), (16, 6, -1), (32, 0, -1)
+        os.setxattr(self.home / "keys/transport.key", "system.posix_acl_access",
+                    struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *entry) for entry in entries))
+        self.expect(77, after_mounting(0, [], "init"), "lets others")
 
     def test_mock_proofs_are_only_for_a_deployed_development_chain(self):
         for development, code, text in ((False, 78, "only a development chain"), (True, 69, "not deployed there")):
