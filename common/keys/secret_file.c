@@ -105,7 +105,7 @@ static enum td_error check_access(int fd, const char *path, const struct stat *s
                     (unsigned)st->st_uid);
     if (shared == 0 || (shared == S_IRGRP && is_credential(path, st)))
         return TD_OK;
-    const bool as_fs_group = shared == (S_IRGRP | S_IWGRP);
+    const bool as_fs_group = mode == 0660u;
     /* With an ACL the group's bits are only a mask, which may be for anybody. */
     if (as_fs_group && fgetxattr(fd, "system.posix_acl_access", NULL, 0) < 0 &&
         node_group_is_private(st->st_gid))
