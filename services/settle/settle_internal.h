@@ -534,7 +534,7 @@ bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from)
 /* Several batches in one proof may have as many native units as the provers do in this time, a
  * third of the shortest delay after which L1 lets anybody drop unproven batches; at least, and at
  * first, so many. */
-#define RANGE_MS (20u * 60 * 1000)
+#define RANGE_MS (UINT64_C(20) * 60 * 1000)
 #define RANGE_UNITS_MIN UINT64_C(320000000)
 /* Native units of these batches; those of version 1 count for none. */
 uint64_t settle_plan_units(const struct settle *s, uint64_t first, uint64_t last);

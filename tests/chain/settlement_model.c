@@ -31,7 +31,7 @@
 #define TURN_S 600u
 #define LAST_JOINS_S 60u
 
-#define L1_BLOCK_S 12u
+#define L1_BLOCK_S UINT64_C(12)
 #define CALL_S (2u * L1_BLOCK_S)
 #define PROOF_BLOCKS 5u
 #define L1_FINALITY_S (96u * L1_BLOCK_S)

@@ -31,7 +31,7 @@ TestSuite(provers, .init = set_up, .fini = tear_down);
 static void hear(const struct td_addr *validator, enum node_claim claim)
 {
     claims.list[claims.count].validator = *validator;
-    claims.list[claims.count++].claim = claim;
+    claims.list[claims.count++].claim = (uint8_t)claim;
     cr_assert_eq(node_claims_put(chain_folder, &claims), 0);
 }
 

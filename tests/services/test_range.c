@@ -57,7 +57,7 @@ Test(range, a_proof_reaches_the_batch_that_it_is_due_for_within_six_hours_of_wor
 
 Test(range, a_proof_takes_all_that_may_gather_until_it_is_due)
 {
-    s.due.policy.units_max = 2u * 11u * HOUR_UNITS;
+    s.due.policy.units_max = HOUR_UNITS * 2u * 11u;
     cr_expect_eq(last_batch(), 10);
 }
 
