@@ -150,12 +150,16 @@ export async function prepareTokenDeposit(client: BridgeClient, parameters: FeeO
   return value;
 }
 
+/** The bridge's DEPOSIT_GAS, in every release. */
+const TOKEN_GAS = 300_000n;
+
 /** `token` is its address on L1. The chain's first token deposit also creates the L2 bridge. */
 export async function deposit(client: BridgeClient, parameters: DepositParameters): Promise<Hash> {
   const { l1 } = client,
     { token, amount, gas } = parameters,
     id = BigInt(client.chain.id);
-  if (isToken(token) && gas !== undefined) throw new TandemError("`gas` is for ether: the bridge sets a token's.");
+  if (isToken(token) && (gas ?? 0n) > TOKEN_GAS)
+    throw new TandemError(`A token's deposit gets ${TOKEN_GAS} gas from the bridge. Leave out \`gas\`.`);
   const contracts = await getContracts(client),
     { bridge } = contracts,
     to = await recipientOf(l1, parameters.to);

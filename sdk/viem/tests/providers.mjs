@@ -277,7 +277,7 @@ async function checksADepositWithGas() {
   const codeless = behind(({ method }) => (method === "eth_getCode" ? "0x" : undefined)).extend(tandemActions({ l1 })),
     deposit = { amount: 1n, gas: 100_000n };
   await assert.rejects(codeless.deposit({ ...deposit, to: "0x4200000000000000000000000000000000000016" }), /be lost/);
-  await assert.rejects(client.deposit({ ...deposit, token }), /`gas` is for ether/);
+  await assert.rejects(client.deposit({ ...deposit, token, gas: 300_001n }), /gets 300000 gas/);
 }
 
 async function refusesAnotherTokensTwin() {
