@@ -17,7 +17,7 @@ from tools.lib.waiting import until
 from tools.lib.wallet import CHAIN_ID, FRIEND
 
 TANDEM = pathlib.Path(sys.argv.pop()).resolve()
-EVERY = 64  # blocks of an epoch, of a batch, and between snapshots
+EVERY = 64  # blocks of an epoch, of the longest batch, and between snapshots
 PATIENCE_S = 300
 
 
@@ -53,8 +53,12 @@ class Lacking(unittest.TestCase):
         for node in chain.nodes:
             node.start()
         prover.start("settle", "--l1.data=calldata", "--l1.resubmit_after=1s")
-        until("three commits", lambda: settling(prover)["committed"] >= 3, PATIENCE_S, ignore=(OSError, KeyError))
-        self.assertEqual((settling(prover)["lag"]["reason"], settling(prover)["proving"]), ("empty", None))
+        # A shorter chain would be fetched block by block.
+        until("three epochs are committed", lambda: settling(prover)["lastBlock"]["committed"] >= 3 * EVERY,
+              PATIENCE_S, ignore=(OSError, KeyError))
+        # A new chain's first batches may have transactions, whose proof is due only within the hour.
+        self.assertIn(settling(prover)["lag"]["reason"], ("empty", "transaction"))
+        self.assertIsNone(settling(prover)["proving"])
 
         joiner.stop()
         shutil.rmtree(joiner.home / "data/l1")
@@ -65,7 +69,7 @@ class Lacking(unittest.TestCase):
         height = int(re.findall(r"fetching state .*h=(\d+)", joiner.log())[-1])
         first, last = until("a proof", lambda: (settling(prover)["proving"] or {}).get("batches"), 60)
         self.assertEqual((settling(prover)["lag"]["reason"], first), ("snapshot", 0))
-        self.assertGreaterEqual((last + 1) * EVERY, height)
+        self.assertGreaterEqual(int(prover.rpc("tandem_getBatch", hex(last))["lastBlock"], 16), height)
 
 
 if __name__ == "__main__":
