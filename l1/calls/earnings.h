@@ -1,4 +1,5 @@
-/* What a validator has earned in `Rewards`, in all and by day.
+/* What a validator has earned in `Rewards`, in all and by day, and what `Refunds` pays for its
+ * commits.  The contracts that have paid the chain before a switch count too.
  *
  * The contract rounds a member's share of all that its set has earned down.  So a day's earnings
  * are the difference of two such shares, and the days add up to the contract's sum to the wei. */
@@ -22,9 +23,13 @@ struct node_earnings_query {
 /* Amounts are in wei. */
 struct node_earnings {
     struct td_wei total, uncollected; /* of the validator, ever; what `collect` would still move */
-    uint32_t known_days;              /* for the rest, the endpoint has pruned its events */
+    /* The account whose commits are refunded; zero: none is named, or the chain has no refunds. */
+    struct td_addr committer;
+    struct td_wei uncovered, credit; /* its costs that wait for fees; what it can claim */
+    uint32_t known_days;             /* for the rest, the endpoint has pruned its events */
     struct node_earnings_day {
         struct td_wei validating, proving;
+        struct td_wei refunded;     /* paid to `committer` */
     } days[NODE_EARNINGS_DAYS_MAX]; /* today first */
 };
 
