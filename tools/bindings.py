@@ -27,6 +27,7 @@ CONTRACTS = {
     "GenesisFiles": "Files", "IERC20Metadata": "Erc20", "L2Bridge": "L2Bridge", "MessageHub": "MessageHub",
     "ProxyAdmin": "ProxyAdmin", "Registry": "Registry", "Rewards": "Rewards", "TeeFactor": "Tee",
     "TestToken": "TestToken", "Timelock": "Timelock", "TransparentUpgradeableProxy": "Proxy",
+    "Penalties": "Penalties", "Pool": "Pool", "Pools": "Pools", "Refunds": "Refunds",
     "VerifierHub": "VerifierHub", "DevelopmentWrapVerifier": "Wrap",
 }
 # Only the events of these count. Linked libraries emit them, so the contracts' own ABIs lack them.

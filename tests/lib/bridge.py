@@ -15,7 +15,7 @@ SUBMIT = "submit(uint8,address,uint256,uint64,bytes)"
 def compile_helpers() -> dict[str, str]:
     """Call it before the network is up, if all its blocks have to be proven."""
     return {name: compile_contract(f"tests/settlement/bridge/{source}.sol", name)
-            for source, name in (("Mocks", "Caller"), ("Pool", "Pool"))}
+            for source, name in (("Mocks", "Caller"), ("Market", "Market"))}
 
 
 def new_user(net, name) -> Account:
@@ -67,7 +67,7 @@ def failing_deposit(user, wei):
 def open_pool(user, units) -> str:
     """On L2, with 9 ether and so much of the test token: `swap()` buys a tenth of that for one ether."""
     net = user.net
-    pool = user.create(net.l2, compile_helpers()["Pool"], net.l2_token, value=9 * ETHER)
+    pool = user.create(net.l2, compile_helpers()["Market"], net.l2_token, value=9 * ETHER)
     user.send(net.l2, net.l2_token, "transfer(address,uint256)", pool, units)
     return pool
 

@@ -17,6 +17,11 @@ import {Metadata} from "./L2Token.sol";
 import {TokenMetadata} from "./TokenMetadata.sol";
 import {Transfer, Transfers, createdBy} from "./Transfer.sol";
 
+/// What the bridge calls on a rewards contract. Those of releases up to 0.5 lack it, so no chain returns to one.
+interface IRewardsSuccessor {
+    function takeOver(uint64 chainId, address previous) external;
+}
+
 /// @title Holds the ether and tokens of all chains: see IBridge
 /// @notice Stands behind a TransparentUpgradeableProxy, whose admin is the timelock.
 contract Bridge is IBridge, ReentrancyGuardTransient {
@@ -67,6 +72,9 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     mapping(uint256 key => uint256) private _spent;
     /// @inheritdoc IBridge
     mapping(uint64 source => mapping(uint64 destination => mapping(address token => uint256))) public relayed;
+
+    /// Not in IBridge, whose text the code of the L2 bridge and of the pinned contracts depends on.
+    event RewardsSwitched(uint64 indexed chainId, address previous, address rewards);
 
     constructor(MessageHub messageHub_, IChainCouncil council_, address governor_, L2Code l2Code_) {
         (messageHub, council, governor, l2Code) = (messageHub_, council_, governor_, l2Code_);
@@ -121,6 +129,17 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
         if (msg.sender != _declared(chainId).rewards) revert WrongCaller();
         emit FeesReleased(chainId, amount);
         _pay(chainId, ETHER, msg.sender, amount);
+    }
+
+    /// @notice For the governor: give a chain another rewards contract, which takes over the account of the present
+    /// one in this call. What that one owes stays payable there.
+    function switchRewards(uint64 chainId, address successor) external nonReentrant {
+        if (msg.sender != governor) revert WrongCaller();
+        Rollup storage rollup = _declared(chainId);
+        address previous = rollup.rewards;
+        rollup.rewards = successor;
+        emit RewardsSwitched(chainId, previous, successor);
+        IRewardsSuccessor(successor).takeOver(chainId, previous);
     }
 
     // ---- tokens in

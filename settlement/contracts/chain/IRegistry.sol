@@ -110,7 +110,8 @@ interface IRegistry {
     /// @notice Leave the sets that are sealed from now on.  For the owner.
     function unstake(address validator) external;
 
-    /// @notice Pay out what was unstaked, when no set with it can sign and `unbondDelay` is over.
+    /// @notice Pay out what was unstaked, reduced or slashed, less any penalty, when no set with it can sign and
+    /// `unbondDelay` is over.
     function withdraw(address validator) external;
 
     /// @notice Seal the active validators if they have changed, once per epoch or hour; before the chain starts, as
@@ -118,7 +119,7 @@ interface IRegistry {
     /// @param members all of them, ascending
     function seal(address[] calldata members) external returns (uint256 set);
 
-    /// @notice Burn the stake of who signed what no honest key signs; a tenth is the caller's.
+    /// @notice Remove for good a key that signed what no honest key signs. The caller gets 0.2 % of its stake.
     /// @param evidence as nodes send it [P-14.17]
     function slash(bytes calldata evidence) external;
 
@@ -134,13 +135,6 @@ interface IRegistry {
     /// @notice Configure a clone, once, in the transaction that makes it.  It has no previous registry.
     /// @param founder who chooses the validators that the chain starts with
     function initialize(RegistryConfig calldata config, address founder) external;
-
-    /// @notice Take over from the previous registry: its sets, and the active members of the newest one
-    /// at their sealed weight.  Once, for the chain or the governor.
-    function carryOver() external;
-
-    /// @notice Record which carried members have left the previous registry.  Every change does so first.
-    function sync() external;
 
     /// @notice Allow a key to register, or take that back.  For the governor and the gatekeeper.
     /// A closed registry has `appoint` instead.

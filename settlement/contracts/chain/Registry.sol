@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// solc: 200 runs
+// solc: 1 runs
 pragma solidity 0.8.37;
 
 import {Address} from "@openzeppelin/contracts/utils/Address.sol";
@@ -9,6 +9,7 @@ import {Certificates} from "./Certificates.sol";
 import {EvidenceVerifier} from "./EvidenceVerifier.sol";
 import {IChain} from "./IChain.sol";
 import {IRegistry, RegistryConfig, Validator, ValidatorState} from "./IRegistry.sol";
+import {Culprit, Penalties} from "./Penalties.sol";
 import {Registry} from "./Registry.sol";
 import {Sets} from "./Sets.sol";
 
@@ -22,12 +23,13 @@ struct Seat {
 /// @notice Not upgradeable, but the governor can give the chain a successor. No stake is carried over.
 ///
 ///     register ─▶ active ─ unstake, evict, reset, displaced ─▶ leaving ─ withdraw ─▶ gone
-///                    └─────────────────── slash ──────────────────┴─▶ slashed
+///                    └─────────────────── slash ──────────────────┴─▶ slashed ─ withdraw ─▶ less its penalty
 ///
-/// 1. Its balance is the sum of all `amount`s.
+/// 1. Its balance is the sum of all `amount`s and waiting reductions.
 /// 2. After the start, weight joins only within the allowance, unless the governor has named the key or the registry
 ///    is closed.
 /// 3. With a gatekeeper, no key grows beyond its appointment.
+/// 4. What backed a key's weight in a set stays here until `unbondDelay` has passed and the chain has retired the set.
 contract Registry is IRegistry {
     using Sets for bytes;
 
@@ -42,7 +44,34 @@ contract Registry is IRegistry {
         uint64 namedUntil; // only the governor's
     }
 
+    /// A token bucket. Its level is in weight times the seconds in which it fills. Time 0 makes it full.
+    struct Allowance {
+        uint192 level;
+        uint64 time;
+    }
+
+    struct Reduction {
+        uint96 amount;
+        uint64 time;
+        uint64 set; // sets from this number on lack it
+    }
+
+    /// Of one key, in order. `first` and `end` count from its first one.
+    struct Reductions {
+        uint96 waiting; // wei
+        uint96 paid; // wei, without penalty
+        uint24 first;
+        uint24 end;
+        /// 1 while a unit has left only in part. It has no weight, but draws on neither allowance, or a wei that goes
+        /// back and forth could keep both empty.
+        uint8 broken;
+        mapping(uint256 => Reduction) queue;
+    }
+
     uint256 private constant MAX = 256;
+    uint256 private constant REDUCTIONS_MAX = 32;
+    /// A reporter gets one part in so many of the stake: a tenth of the least penalty.
+    uint256 private constant REPORTER_PARTS = 500;
     uint256 private constant WEIGHT_END = 1 << 62;
     uint256 private constant SEAL_INTERVAL = 1 hours;
     uint256 private constant SIGNATURE = 64;
@@ -53,6 +82,7 @@ contract Registry is IRegistry {
     uint64 private constant UNSIZED = type(uint64).max;
 
     EvidenceVerifier public immutable evidenceVerifier = new EvidenceVerifier();
+    Penalties public immutable penalties = new Penalties();
 
     // As in RegistryConfig.
     IChain public chain;
@@ -80,9 +110,10 @@ contract Registry is IRegistry {
     bool public closed;
     uint64 private _weight; // of the active validators
     uint48 private _lastLeft; // when the last one went
-    /// The allowance at `_levelAt`, in weight times `refillTime`.  Time 0 makes it full.
-    uint192 private _level;
-    uint64 private _levelAt;
+    /// Since the last seal. Only a later set frees a reduction, even if it has the same weights.
+    bool private _reduced;
+    Allowance private _entries;
+    Allowance private _exits;
 
     Set[] private _sets;
     mapping(address => Validator) private _validators;
@@ -97,8 +128,16 @@ contract Registry is IRegistry {
     uint64 private _firstValidSet;
     /// After a reset, the least weight of the next set, or one seat could seal itself alone.
     uint128 private _sealFloor;
+    mapping(address => Reductions) private _reductions;
+    /// What a culprit had when the first evidence arrived.
+    mapping(address => uint256) private _atStake;
 
     event Reset();
+    event Reduced(address indexed validator, uint256 amount, uint64 weight);
+    /// Further evidence against a culprit, of another set.
+    event ChargeExtended(address indexed validator);
+    /// With the reporter's part.
+    event Penalized(address indexed validator, uint256 amount);
 
     /// The key's stake in the previous registry has another owner, who would lose its uncollected rewards.
     error OtherOwner(address owner);
@@ -106,6 +145,10 @@ contract Registry is IRegistry {
     error SeatsNotStaked(uint256 staked, uint256 needed);
     /// The newest set is from before a reset.
     error SetRevoked();
+    /// As many reductions wait as may.
+    error TooManyReductions();
+    /// The weight that would leave is more than `exitAllowance` holds now.
+    error ExitAllowanceExceeded(uint256 needed, uint256 available);
 
     constructor(RegistryConfig memory c) {
         if (c.previous != address(0)) revert BadConfig();
@@ -184,8 +227,12 @@ contract Registry is IRegistry {
         Validator storage v = _validators[validator];
         if (!_isActive(validator)) revert Unknown();
         uint256 more = (v.amount + msg.value) / stakeUnit - v.amount / stakeUnit;
-        if (more == 0) revert TooLittle();
-        if (_permit(validator, v.weight + more)) _draw(more);
+        // A pool gathers its weight from deposits that are smaller than the unit.
+        if (more == 0 && (msg.sender != v.owner || msg.value == 0)) revert TooLittle();
+        if (more != 0) {
+            if (_permit(validator, v.weight + more)) _draw(more - _reductions[validator].broken);
+            _reductions[validator].broken = 0;
+        }
         _add(v, more);
         emit Staked(validator, msg.value);
     }
@@ -281,24 +328,43 @@ contract Registry is IRegistry {
 
     /// @inheritdoc IRegistry
     function allowance() external view returns (uint256 available, uint256 capacity) {
-        capacity = _capacity(_weight);
-        available = _levelNow(capacity) / refillTime;
+        capacity = _capacity(3);
+        available = _level(_entries, capacity, refillTime) / refillTime;
     }
 
-    function _capacity(uint256 weight) private pure returns (uint256) {
-        return weight < 3 ? 1 : weight / 3;
+    /// @notice Weight that reductions may take away now, and at most. Without this bound, whoever has delegated much of
+    /// the others' weight could redeem it, and be left with the quorum. A closed registry has no such bound.
+    function exitAllowance() external view returns (uint256 available, uint256 capacity) {
+        if (!_boundsExits()) return (_weight, _weight);
+        capacity = _capacity(5);
+        available = _level(_exits, capacity, unbondDelay) / unbondDelay;
     }
 
-    function _levelNow(uint256 capacity) private view returns (uint256) {
-        uint256 level = _level + capacity * (block.timestamp - _levelAt);
-        return level < capacity * refillTime ? level : capacity * refillTime;
+    function _boundsExits() private view returns (bool) {
+        return !closed && _started();
+    }
+
+    function _capacity(uint256 parts) private view returns (uint256) {
+        return Math.max(1, _weight / parts);
+    }
+
+    function _level(Allowance storage a, uint256 capacity, uint256 time) private view returns (uint256) {
+        return Math.min(a.level + capacity * (block.timestamp - a.time), capacity * time);
     }
 
     /// Before the weight grows, so that new weight neither fills the allowance nor refills it backwards.
     function _draw(uint256 weight) private {
-        uint256 level = _levelNow(_capacity(_weight));
-        if (weight > level / refillTime) revert AllowanceExceeded(weight, level / refillTime);
-        (_level, _levelAt) = (uint192(level - weight * refillTime), uint64(block.timestamp));
+        uint256 available = _take(_entries, _capacity(3), refillTime, weight);
+        if (weight > available) revert AllowanceExceeded(weight, available);
+    }
+
+    /// Returns what was available. The caller reverts if that is too little.
+    function _take(Allowance storage a, uint256 capacity, uint256 time, uint256 weight) private returns (uint256) {
+        uint256 level = _level(a, capacity, time);
+        unchecked {
+            (a.level, a.time) = (uint192(level - weight * time), uint64(block.timestamp));
+        }
+        return level / time;
     }
 
     // ---- leaving
@@ -310,20 +376,67 @@ contract Registry is IRegistry {
         _leave(validator);
     }
 
+    /// @notice For the owner: take so many wei out of the sets that are sealed from now on. They unbond as after
+    /// `unstake`. One unit must stay.
+    function reduce(address validator, uint96 amount) external {
+        (Validator storage v, Reductions storage r) = (_validators[validator], _reductions[validator]);
+        if (v.owner != msg.sender) revert Unauthorized();
+        if (!_isActive(validator)) revert Unknown();
+        if (amount == 0 || amount > v.amount - stakeUnit) revert TooLittle();
+        if (r.end - r.first == REDUCTIONS_MAX) revert TooManyReductions();
+        // After a reset the weight can be less than the amount pays for.
+        uint64 less = v.weight - uint64(Math.min(v.weight, (v.amount - amount) / stakeUnit));
+        uint256 drawn = less + r.broken;
+        r.broken = drawn != 0 && (v.amount - amount) % stakeUnit != 0 ? 1 : 0;
+        drawn -= r.broken;
+        uint256 available = _boundsExits() ? _take(_exits, _capacity(5), unbondDelay, drawn) : drawn;
+        if (drawn > available) revert ExitAllowanceExceeded(drawn, available);
+        r.queue[r.end++] = Reduction(amount, uint64(block.timestamp), uint64(setCount()));
+        r.waiting += amount;
+        (v.amount, v.weight, _weight, _reduced) = (v.amount - amount, v.weight - less, _weight - less, true);
+        _appointment(governor, validator).namedUntil = 0;
+        emit Reduced(validator, amount, v.weight);
+    }
+
     /// @inheritdoc IRegistry
     function withdraw(address validator) external {
-        Validator storage v = _validators[validator];
-        if (v.state != ValidatorState.Leaving) revert Unknown();
-        uint256 amount = v.amount;
-        if (block.timestamp < uint256(v.leftAt) + unbondDelay) revert Locked();
-        if (v.leftSet > _firstSet[validator]) {
-            // Before it starts nobody signs, and it will not start with an older set than `oldestSet`.
-            if (_started() && !chain.retired(v.leftSet)) revert Locked();
-            if (v.leftSet > oldestSet) oldestSet = v.leftSet;
+        (Validator storage v, Reductions storage r) = (_validators[validator], _reductions[validator]);
+        bool left = !_isActive(validator) && v.amount != 0;
+        if (!left && r.waiting == 0) revert Unknown();
+        uint256 amount = 0;
+        for (; r.first < r.end && _release(validator, r.queue[r.first].time, r.queue[r.first].set); ++r.first) {
+            amount += r.queue[r.first].amount;
         }
-        (v.state, v.amount) = (ValidatorState.Gone, 0);
+        (r.waiting, r.paid) = (r.waiting - uint96(amount), r.paid + uint96(amount));
+        uint256 burnt = 0;
+        if (left && _release(validator, v.leftAt, v.leftSet)) {
+            if (v.state == ValidatorState.Slashed) {
+                uint256 lost = penalty(validator);
+                burnt = lost - _atStake[validator] / REPORTER_PARTS;
+                emit Penalized(validator, lost);
+            } else {
+                v.state = ValidatorState.Gone;
+            }
+            (amount, v.amount) = (amount + v.amount - burnt, 0);
+        } else if (amount == 0) {
+            revert Locked();
+        }
         emit Withdrawn(validator, amount);
-        Address.sendValue(payable(v.owner), amount);
+        if (burnt != 0) Address.sendValue(payable(address(0)), burnt);
+        if (amount != 0) Address.sendValue(payable(v.owner), amount);
+    }
+
+    /// Whether stake is free that left at this time and is in no set from this number on. The caller must pay it then.
+    function _release(address validator, uint256 time, uint256 set) private returns (bool) {
+        if (set <= _firstSet[validator]) return block.timestamp >= time + unbondDelay;
+        if (!_unbonded(time, set)) return false;
+        if (set > oldestSet) oldestSet = set;
+        return true;
+    }
+
+    /// Before it starts nobody signs, and it will not start with an older set than `oldestSet`.
+    function _unbonded(uint256 time, uint256 set) private view returns (bool) {
+        return block.timestamp >= time + unbondDelay && (!_started() || chain.retired(set));
     }
 
     function _leave(address validator) private {
@@ -426,6 +539,16 @@ contract Registry is IRegistry {
         v = _validators[validator];
     }
 
+    /// @notice Wei that a key's reductions hold back, and that they have paid; how many wait, and since when the first.
+    function reductions(address validator)
+        external
+        view
+        returns (uint256 waiting, uint256 paid, uint256 count, uint256 since)
+    {
+        Reductions storage r = _reductions[validator];
+        return (r.waiting, r.paid, r.end - r.first, r.first == r.end ? 0 : r.queue[r.first].time);
+    }
+
     /// @notice How many are active, and what they weigh.
     function active() external view returns (uint256 count, uint256 weight) {
         return (_active.length, _weight);
@@ -452,13 +575,15 @@ contract Registry is IRegistry {
     /// @inheritdoc IRegistry
     function seal(address[] calldata members) external returns (uint256 set) {
         bool started = _started();
-        if (!started && msg.sender != founder) revert Unauthorized();
+        // Sets that cannot sign any more would only enlarge culprits' shares.
+        if (started ? address(chain.registry()) != address(this) : msg.sender != founder) revert Unauthorized();
         if (started && chain.epochs() <= _sealedIn && block.timestamp < _sets[_sets.length - 1].time + SEAL_INTERVAL) {
             revert TooEarly();
         }
         set = setCount();
+        bool due = _reduced || set == _firstValidSet;
         bytes32 hash = _seal(members, started ? block.timestamp : 0);
-        if (set != _firstValidSet && hash == keccak256(_members(set - 1))) revert Unchanged();
+        if (!due && hash == keccak256(_members(set - 1))) revert Unchanged();
     }
 
     function _seal(address[] memory members, uint256 time) private returns (bytes32 hash) {
@@ -468,8 +593,9 @@ contract Registry is IRegistry {
         address code = _write(members);
         hash = code.codehash;
         emit Sealed(setCount(), code, hash);
+        penalties.noteSet(setCount(), _weight, uint64(time));
         _sets.push(Set(code, _weight, uint32(time)));
-        (_sealedIn, vacant, _sealFloor) = (chain.epochs(), false, 0);
+        (_sealedIn, vacant, _sealFloor, _reduced) = (chain.epochs(), false, 0, false);
     }
 
     /// @inheritdoc IRegistry
@@ -577,7 +703,7 @@ contract Registry is IRegistry {
             }
             if (signer <= last) revert SignerOrder();
             last = signer;
-            if (bonded(signer)) (weight, olderWeight) = (weight + now_, olderWeight + then);
+            (weight, olderWeight) = (weight + _backed(signer, now_), olderWeight + _backed(signer, then));
         }
         if (!chain.halted()) return _require(weight, newest, 2, 3);
         if (weight >= _above(newest, 2, 3)) return;
@@ -602,11 +728,21 @@ contract Registry is IRegistry {
             (address member, uint64 more) = members.member(i);
             if (_signer(digest, signatures, done++) != member) revert IChain.BadSignature(i);
             if (!bonded(member)) revert PaidOut(member);
-            weight += more;
+            weight += _backed(member, more);
         }
         if (done * SIGNATURE != signatures.length) revert IChain.SigCount();
         uint256 quorum = _above(set, 2, 3);
         if (weight < quorum) revert IChain.QuorumTooSmall(weight, quorum);
+    }
+
+    /// As much of its weight in a set as a key can still lose. In a closed era every set is retired, so reductions are
+    /// paid although the newest set has them.
+    function _backed(address validator, uint256 weight) private view returns (uint256) {
+        return bonded(validator) ? Math.min(weight, _slashable(validator) / stakeUnit) : 0;
+    }
+
+    function _slashable(address validator) private view returns (uint256) {
+        return _validators[validator].amount + _reductions[validator].waiting;
     }
 
     /// The least weight that is more than a fraction of a set's.
@@ -627,59 +763,75 @@ contract Registry is IRegistry {
 
     // ---- evidence
 
+    /// @notice The previous registry's, which may pass evidence on to one whose stake it carries.
+    function evidenceDomain() external view returns (bytes32) {
+        return address(previous) == address(0) ? bytes32(0) : previous.evidenceDomain();
+    }
+
     /// @inheritdoc IRegistry
     /// @dev Tries each era's domain, the newest first.
     function slash(bytes calldata evidence) external {
-        address validator = address(0);
-        for (uint64 eras = chain.era() + 1; eras > 0 && validator == address(0); --eras) {
-            validator = _culprit(eras - 1, evidence);
-        }
-        _slash(validator);
+        (address validator, uint64 era) = (address(0), chain.era() + 1);
+        while (era > 0 && validator == address(0)) validator = _culprit(--era, evidence);
+        _slash(validator, era, _epochOf(evidence));
     }
 
     /// @inheritdoc IRegistry
     function slashInEra(uint64 era, bytes calldata evidence) external {
-        _slash(_culprit(era, evidence));
+        _slash(_culprit(era, evidence), era, _epochOf(evidence));
     }
 
     /// @notice As `slash`, for a key that has signed two batches of one number in one era.
     /// @param pair as in EvidenceVerifier.ofBatches
     function slashBatches(uint64 era, bytes calldata pair) external {
-        _slash(evidenceVerifier.ofBatches(chain, era, pair));
+        (,, uint64 epoch) = abi.decode(pair, (uint64, uint64, uint64)); // how a Batch begins
+        _slash(evidenceVerifier.ofBatches(chain, era, pair), era, epoch);
     }
 
     function _culprit(uint64 era, bytes calldata evidence) private view returns (address) {
         return evidenceVerifier.ofMessages(chain, era, evidence);
     }
 
-    function _slash(address validator) private {
+    /// @notice What a culprit loses if no further evidence arrives before its withdrawal; 0 for any other key, and
+    /// afterwards.
+    function penalty(address validator) public view returns (uint256) {
+        return _validators[validator].amount == 0 ? 0 : penalties.penalty(address(this), validator, _atStake[validator]);
+    }
+
+    /// Every message begins with its kind and epoch, behind the kind of the evidence.
+    function _epochOf(bytes calldata evidence) private pure returns (uint64) {
+        return uint64(uint80(bytes10(evidence)));
+    }
+
+    function _slash(address validator, uint64 era, uint64 epoch) private {
         if (validator == address(0)) revert NotEquivocation();
-        Validator storage v = _validators[validator];
-        if (v.state == ValidatorState.Slashed) revert AlreadySlashed();
-        if (!bonded(validator)) revert Unknown();
-        if (_isActive(validator)) _remove(validator, ValidatorState.Slashed);
-        uint256 amount = v.amount;
-        (v.state, v.amount) = (ValidatorState.Slashed, 0);
+        (Validator storage v, Reductions storage r) = (_validators[validator], _reductions[validator]);
+        if (v.state == ValidatorState.Unknown) revert Unknown();
+        if (_isActive(validator)) _remove(validator, ValidatorState.Leaving);
+        bool grew = _charge(validator, era, epoch);
+        if (v.state == ValidatorState.Slashed) {
+            if (!grew) revert AlreadySlashed();
+            emit ChargeExtended(validator);
+            return;
+        }
+        uint256 amount = _atStake[validator] = _slashable(validator);
+        uint256 reward = amount / REPORTER_PARTS;
+        // The delay begins anew, so that evidence against accomplices can arrive.
+        (v.state, v.amount, v.leftAt) = (ValidatorState.Slashed, uint128(amount - reward), uint64(block.timestamp));
+        (r.waiting, r.first) = (0, r.end);
         emit Slashed(validator, amount, msg.sender);
-        Address.sendValue(payable(address(0)), amount - amount / 10);
-        Address.sendValue(payable(msg.sender), amount / 10);
+        if (reward != 0) Address.sendValue(payable(msg.sender), reward);
     }
 
-    // ---- the functions for carried stake, which programs call on any registry
-
-    /// @notice The previous registry's, which may pass evidence on to one whose stake it carries.
-    function evidenceDomain() external view returns (bytes32) {
-        return address(previous) == address(0) ? bytes32(0) : previous.evidenceDomain();
-    }
-
-    function carried(address validator) external pure returns (bool) {
-        validator; // its name is part of the ABI
-        return false;
-    }
-
-    function sync() external pure {}
-
-    function carryOver() external pure {
-        revert Unauthorized();
+    function _charge(address validator, uint64 era, uint64 epoch) private returns (bool) {
+        Reductions storage r = _reductions[validator];
+        uint256[] memory falls = new uint256[](r.end - r.first + 1);
+        for (uint256 i = 0; i < falls.length; ++i) {
+            falls[i] = i == 0 ? _firstValidSet : r.queue[r.end - i].set;
+        }
+        uint256 from = Math.max(_firstSet[validator], previousSets);
+        return penalties.charge(
+            chain, unbondDelay, Culprit(validator, from, _validators[validator].leftSet, falls, era, epoch)
+        );
     }
 }

@@ -2,6 +2,9 @@
 pragma solidity 0.8.37;
 
 import {Address} from "@openzeppelin/contracts/utils/Address.sol";
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
+import {Pools} from "../stake/Pools.sol";
+import {Refunds} from "../stake/Refunds.sol";
 import {IChain, Proof} from "./IChain.sol";
 import {ICouncil} from "./ICouncil.sol";
 import {IRegistry} from "./IRegistry.sol";
@@ -17,7 +20,8 @@ interface IFeeSource {
 /// @notice Settlement never calls this contract, so nothing here can hold it up.
 ///
 ///     finalized proof ─ distribute ─┬─ half ──────────────────────────────▶ owed ─ claim ─▶ paid
-///                                   └─ half ─▶ the set's pot ─ collect ─▶ owed to a stake's owner
+///                                   └─ half ─┬─ what commits have cost ─▶ Refunds
+///                                            └─ the set's pot ─ collect ─▶ owed to a stake's owner
 ///
 /// 1. A chain's proofs are paid in order, each once, and each for the increase of `burned` since the
 ///    one before.  So proofs that overlap share no fee.
@@ -38,6 +42,8 @@ contract Rewards {
     MessageHub public immutable messageHub;
     IFeeSource public immutable bridge;
     ICouncil public immutable council;
+    Refunds public immutable refunds;
+    Pools public immutable pools;
 
     /// @notice Wei that an account can claim.
     mapping(address account => uint256) public owed;
@@ -58,6 +64,8 @@ contract Rewards {
     event Collected(
         uint64 indexed chainId, uint256 indexed set, address indexed validator, address owner, uint256 amount
     );
+    /// Of a proof's fees, besides the amounts of `Distributed`.
+    event CommitsCovered(uint64 indexed chainId, uint64 indexed proof, uint256 amount);
     event Claimed(address indexed account, address to, uint256 amount);
 
     error Unauthorized();
@@ -74,6 +82,17 @@ contract Rewards {
 
     constructor(MessageHub messageHub_, IFeeSource bridge_, ICouncil council_) {
         (messageHub, bridge, council) = (messageHub_, bridge_, council_);
+        refunds = new Refunds(messageHub_);
+        pools = new Pools(messageHub_);
+    }
+
+    /// @notice For the bridge, in `switchRewards`: go on where the chain's last rewards contract has stopped. Starting
+    /// from zero would take all past fees again, out of users' deposits.
+    function takeOver(uint64 chainId, Rewards previous) external {
+        if (msg.sender != address(bridge)) revert Unauthorized();
+        if (address(previous) == address(0)) return;
+        Account storage account = _accounts[chainId];
+        (account.nextProof, account.burned) = (previous.nextProof(chainId), previous.burned(chainId));
     }
 
     /// @notice Share out the fees of the proof `nextProof(chainId)`, once it is finalized, together with
@@ -96,10 +115,13 @@ contract Rewards {
 
         uint256 forProver = proof.beneficiary == address(0) ? 0 : proof.escape ? total : total / 2;
         uint256 forSet = proof.escape ? 0 : total - forProver;
+        uint256 forCommits = Math.min(forSet, refunds.uncovered(chainId));
         owed[proof.beneficiary] += forProver;
-        earned[chainId][proof.set] += forSet;
+        earned[chainId][proof.set] += forSet - forCommits;
         account.carried = total - forProver - forSet;
-        emit Distributed(chainId, index, proof.beneficiary, forProver, proof.set, forSet);
+        emit Distributed(chainId, index, proof.beneficiary, forProver, proof.set, forSet - forCommits);
+        if (forCommits != 0) emit CommitsCovered(chainId, index, forCommits);
+        refunds.cover{value: forCommits}(chainId);
     }
 
     /// A cursor of version 1 has no `burned`.

@@ -6,9 +6,11 @@ import {IChain, Setup} from "../chain/IChain.sol";
 import {IChainBridge} from "../chain/IPeers.sol";
 import {IRegistry, Validator, ValidatorState} from "../chain/IRegistry.sol";
 
-/// What a chain calls on the registry of release 0.1, which keeps the stake from before the upgrade.
+/// What a chain calls on the registry of release 0.1, which keeps the stake from before the upgrade; and `carryOver`,
+/// with which the registry that the upgrade gives it takes over that one's sets and members.
 interface IFirstRegistry {
     function active() external view returns (uint256 count, uint256 weight);
+    function carryOver() external;
     function founder() external view returns (address);
     function validatorOf(address validator) external view returns (Validator memory);
     function validatorsMax() external view returns (uint256);
@@ -27,7 +29,7 @@ library Migration {
         // Release 0.1 has no time of last progress before its first proof.
         if (s.proven.waiting == 0) s.proven.waiting = s.clock();
         (s.overdueFrom, s.firstCredit) = (uint64(block.timestamp), s.ranges);
-        registry.carryOver();
+        IFirstRegistry(address(registry)).carryOver();
         // Mints and request fees were kept together, so all of it backs the chain.
         if (address(this).balance != 0) bridge.creditMigrated{value: address(this).balance}(s.chainId);
         emit IChain.Configured(setup);

@@ -4,6 +4,7 @@ pragma solidity 0.8.37;
 
 import {Batch, IChain} from "../../../settlement/contracts/chain/IChain.sol";
 import {IRegistry, RegistryConfig, ValidatorState} from "../../../settlement/contracts/chain/IRegistry.sol";
+import {IFirstRegistry} from "../../../settlement/contracts/legacy/Migration.sol";
 import {Registry} from "../../../settlement/contracts/chain/Registry.sol";
 import {CHEATS, Wallet, create} from "./Cheats.sol";
 import {ValidatorsBase} from "./ValidatorsBase.sol";
@@ -249,7 +250,7 @@ contract LeavingTest is ValidatorsBase {
         require(registry.validatorOf(w.addr).x == bytes32(w.publicKeyX), "its key");
         CHEATS.expectRevert(IRegistry.Unauthorized.selector);
         CHEATS.prank(GOVERNOR);
-        registry.carryOver();
+        IFirstRegistry(address(registry)).carryOver();
     }
 
     function _has(bytes memory set, bytes memory entry) private pure returns (bool found) {

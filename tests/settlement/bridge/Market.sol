@@ -5,7 +5,7 @@ pragma solidity 0.8.37;
 import {IERC20} from "@openzeppelin/contracts/token/ERC20/IERC20.sol";
 
 /// A constant-product pool for tests/testnet/exit_walk.py, which sells a token for ether.
-contract Pool {
+contract Market {
     IERC20 private immutable _token;
 
     constructor(IERC20 token) payable {

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+// solc: 1 runs
+pragma solidity 0.8.37;
+
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
+import {IChain} from "./IChain.sol";
+import {IRegistry} from "./IRegistry.sol";
+import {Sets} from "./Sets.sol";
+
+/// What a registry knows of a culprit when evidence arrives.
+struct Culprit {
+    address validator;
+    uint256 from; // the registry's own sets that can have it, from this one and below `end`
+    uint256 end;
+    uint256[] falls; // the sets in which its weight may have fallen
+    uint64 era; // of the evidence
+    uint64 epoch;
+}
+
+/// What a culprit answers for.
+struct Charge {
+    uint32 from; // its liable sets, from this one and below `end`
+    uint32 end;
+    uint64 share; // at least its largest in those, in 10^-18 of a set
+    uint32 offence; // one more than the worst set that it is known to have signed twice in; 0: none
+}
+
+/// @title Adds up the shares of culprits that have a set in common
+/// @notice Each registry that calls it has a ledger of its own; clones share the contract. A culprit's penalty follows
+/// the larger of two sums: of those whose liable sets meet its own, and of those who signed twice in the same set,
+/// however late they were caught. Anybody can make sets and culprits, so both are kept in Fenwick trees, not walked.
+contract Penalties {
+    using Sets for bytes;
+
+    struct Set {
+        uint64 weight;
+        uint64 least; // of the sets that end with set i, as many as the lowest bit of i + 1
+        uint64 time; // as in the registry
+        uint64 guilty; // the weight that is known to have signed twice in it
+    }
+
+    struct Ledger {
+        mapping(uint256 set => Set) sets;
+        mapping(address validator => Charge) charges;
+        mapping(address validator => mapping(uint256 set => bool)) guilty;
+        /// Sums of shares: in the low half by `from`, and in the high half by the last set.
+        mapping(uint256 node => uint256) sums;
+    }
+
+    uint256 private constant WHOLE = 1e18;
+    uint256 private constant LEAST_RATE = WHOLE / 50;
+    /// Culprits that had a third of a set lose everything.
+    uint256 private constant FACTOR = 3;
+    uint256 private constant SETS_END = 1 << 32;
+    /// A share is exact for up to so many liable sets. Beyond, it is bounded in so many runs of sets.
+    uint256 private constant RUNS = 16;
+
+    mapping(address registry => Ledger) private _ledgers;
+
+    function noteSet(uint256 set, uint64 weight, uint64 time) external {
+        Ledger storage l = _ledgers[msg.sender];
+        uint256 least = weight;
+        for (uint256 bit = 1; set & bit != 0; bit <<= 1) {
+            least = Math.min(least, l.sets[set - bit].least);
+        }
+        l.sets[set] = Set(weight, uint64(least), time, 0);
+    }
+
+    /// @notice Take in evidence. The first fixes the liable sets. Returns whether it has changed anything.
+    function charge(IChain chain, uint256 unbondDelay, Culprit calldata c) external returns (bool changed) {
+        if (c.from >= c.end) return false;
+        Ledger storage l = _ledgers[msg.sender];
+        Charge storage own = l.charges[c.validator];
+        if (own.end == 0) {
+            uint256 from = _firstLiable(l, chain, unbondDelay, c);
+            (own.from, own.end, own.share) = (uint32(from), uint32(c.end), uint64(_largestShare(l, c, from)));
+            _add(l, own.from + 1, own.share);
+            _add(l, own.end, uint256(own.share) << 128);
+        }
+        uint256 epochs = c.era < chain.era() ? chain.eraOf(c.era + 1).firstEpoch : chain.epochs();
+        if (epochs == 0) return false;
+        // An epoch that its era has not opened on L1 counts as the last that it has.
+        uint256 set = chain.setOf(uint64(Math.min(c.epoch, epochs - 1)));
+        uint64 weight = set < c.from || set >= c.end ? 0 : _weightIn(set, c.validator);
+        if (weight == 0) return false;
+        changed = !l.guilty[c.validator][set];
+        if (changed) (l.guilty[c.validator][set], l.sets[set].guilty) = (true, l.sets[set].guilty + weight);
+        // Otherwise a culprit could fix its offence with harmless evidence of its own.
+        if (_guilt(l, set + 1) > _guilt(l, own.offence)) (own.offence, changed) = (uint32(set + 1), true);
+    }
+
+    /// @notice What a culprit loses of a stake, as far as evidence has arrived.
+    function penalty(address registry, address validator, uint256 stake) external view returns (uint256) {
+        Ledger storage l = _ledgers[registry];
+        Charge memory c = l.charges[validator];
+        // Those that begin before its end, less those that end before its beginning.
+        uint256 shares = uint128(_below(l, c.end)) - (_below(l, c.from) >> 128);
+        return stake * Math.min(WHOLE, Math.max(LEAST_RATE, FACTOR * Math.max(shares, _guilt(l, c.offence)))) / WHOLE;
+    }
+
+    /// @param offence as in Charge
+    function _guilt(Ledger storage l, uint256 offence) private view returns (uint256) {
+        return offence == 0 ? 0 : _shareOf(l, l.sets[offence - 1].guilty, offence - 1, offence);
+    }
+
+    /// The culprit's first set that has not unbonded, or else its last one.
+    function _firstLiable(Ledger storage l, IChain chain, uint256 unbondDelay, Culprit calldata c)
+        private
+        view
+        returns (uint256 from)
+    {
+        from = c.from;
+        for (uint256 last = c.end - 1; from < last;) {
+            uint256 next = (from + last) / 2 + 1;
+            if (block.timestamp >= l.sets[next].time + unbondDelay && chain.retired(next)) from = next;
+            else last = next - 1;
+        }
+    }
+
+    /// Within a run, a key weighs most in the last set or just before a fall.
+    function _largestShare(Ledger storage l, Culprit calldata c, uint256 from) private view returns (uint256 share) {
+        uint256 length = Math.ceilDiv(c.end - from, RUNS);
+        for (uint256 i = 0; i < RUNS + c.falls.length; ++i) {
+            uint256 end = i < RUNS ? from + (i + 1) * length : c.falls[i - RUNS];
+            if (end <= from || end >= c.end + length) continue;
+            end = Math.min(end, c.end);
+            uint256 start = end - 1 - (end - 1 - from) % length;
+            share = Math.max(share, _shareOf(l, _weightIn(end - 1, c.validator), start, end));
+        }
+    }
+
+    /// Releases the memory that held the set, which has a quadratic price.
+    function _weightIn(uint256 set, address validator) private view returns (uint64 weight) {
+        uint256 free;
+        assembly ("memory-safe") {
+            free := mload(0x40)
+        }
+        (address code,) = IRegistry(msg.sender).sets(set);
+        weight = uint64(code.code.weightOf(validator));
+        assembly ("memory-safe") {
+            mstore(0x40, free)
+        }
+    }
+
+    /// The most that a weight can be of the sets from `from` and below `end`.
+    function _shareOf(Ledger storage l, uint256 weight, uint256 from, uint256 end) private view returns (uint256) {
+        uint256 least = type(uint64).max;
+        while (end > from) {
+            Set storage set = l.sets[end - 1];
+            uint256 below = end & (end - 1);
+            least = Math.min(least, below >= from ? set.least : set.weight);
+            end = below >= from ? below : end - 1;
+        }
+        // Upward, so that the shares of exactly a third add up to it.
+        return Math.min(WHOLE, Math.ceilDiv(weight * WHOLE, least));
+    }
+
+    function _add(Ledger storage l, uint256 node, uint256 amount) private {
+        for (; node < SETS_END; node += node & ~(node - 1)) {
+            l.sums[node] += amount;
+        }
+    }
+
+    function _below(Ledger storage l, uint256 end) private view returns (uint256 sum) {
+        for (; end != 0; end &= end - 1) {
+            sum += l.sums[end];
+        }
+    }
+}
