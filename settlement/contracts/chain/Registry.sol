@@ -414,6 +414,7 @@ contract Registry is IRegistry {
                 uint256 lost = penalty(validator);
                 burnt = lost - _atStake[validator] / REPORTER_PARTS;
                 emit Penalized(validator, lost);
+                Address.sendValue(payable(address(0)), burnt);
             } else {
                 v.state = ValidatorState.Gone;
             }
@@ -422,7 +423,6 @@ contract Registry is IRegistry {
             revert Locked();
         }
         emit Withdrawn(validator, amount);
-        if (burnt != 0) Address.sendValue(payable(address(0)), burnt);
         if (amount != 0) Address.sendValue(payable(v.owner), amount);
     }
 

@@ -49,6 +49,9 @@ contract Rewards {
     mapping(address account => uint256) public owed;
     /// @notice Wei that a set has earned in all.
     mapping(uint64 chainId => mapping(uint256 set => uint256)) public earned;
+    /// @notice The contract that this one last took a chain over from, and which pays its own debts; else 0.
+    /// After a return to an earlier contract, they name one another.
+    mapping(uint64 chainId => address) public previousOf;
     mapping(uint64 chainId => mapping(uint256 set => mapping(uint256 member => uint256))) private _collected;
     mapping(uint64 chainId => Account) private _accounts;
     bool private transient _receiving;
@@ -91,6 +94,7 @@ contract Rewards {
     function takeOver(uint64 chainId, Rewards previous) external {
         if (msg.sender != address(bridge)) revert Unauthorized();
         if (address(previous) == address(0)) return;
+        previousOf[chainId] = address(previous);
         Account storage account = _accounts[chainId];
         (account.nextProof, account.burned) = (previous.nextProof(chainId), previous.burned(chainId));
     }

@@ -17,6 +17,7 @@ contract Pools {
 
     /// @notice The chain of a pool that was created here; else 0.
     mapping(address pool => uint64 chainId) public chainOf;
+    mapping(uint64 chainId => address[]) private _pools;
 
     event PoolCreated(uint64 indexed chainId, address indexed validator, address indexed operator, address pool);
 
@@ -34,6 +35,7 @@ contract Pools {
         address validator = address(uint160(uint256(keccak256(abi.encode(key.x, key.y)))));
         pool = Pool(payable(Clones.cloneDeterministic(address(poolCode), _salt(chainId, msg.sender, validator))));
         chainOf[address(pool)] = chainId;
+        _pools[chainId].push(address(pool));
         emit PoolCreated(chainId, validator, msg.sender, address(pool));
         pool.initialize{value: msg.value}(_chain(chainId), msg.sender, validator, commission, key);
     }
@@ -41,6 +43,11 @@ contract Pools {
     /// @notice Where the pool of an operator and a key is, or will be, in the chain's present registry.
     function addressOf(uint64 chainId, address operator, address validator) external view returns (address) {
         return Clones.predictDeterministicAddress(address(poolCode), _salt(chainId, operator, validator));
+    }
+
+    /// @notice All that were created here, the ended ones too.
+    function poolsOf(uint64 chainId) external view returns (address[] memory) {
+        return _pools[chainId];
     }
 
     function _salt(uint64 chainId, address operator, address validator) private view returns (bytes32) {
