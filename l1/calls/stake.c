@@ -31,6 +31,17 @@ static void ask(struct asking *a, const struct td_addr *to, struct l1_view view)
         memset(view.out, 0, view.result->size);
 }
 
+/* Returns false, without an error, if the contract of this release lacks the view. */
+static bool ask_if_known(struct asking *a, const struct td_addr *to, struct l1_view view)
+{
+    const bool was_good = a->err == TD_OK;
+    ask(a, to, view);
+    if (!was_good || a->err != TD_E_NOTFOUND)
+        return a->err == TD_OK;
+    a->err = TD_OK;
+    return false;
+}
+
 enum td_error node_stakes_read(struct node_stakes *out, struct l1_rpc *rpc,
                                const struct td_addr *chain)
 {
@@ -152,7 +163,7 @@ static void add_previous(struct asking *a, struct node_stake *v, const struct td
         *v = old;
         v->left_set = old.left_set < a->s->sets ? old.left_set : a->s->sets;
     }
-    ask(a, &present.registry, abi_registry_carried(*validator, &v->carried));
+    (void)ask_if_known(a, &present.registry, abi_registry_carried(*validator, &v->carried));
     v->present = present;
     v->previous = old.present;
     if (!v->carried)
@@ -182,6 +193,23 @@ enum td_error node_stakes_get_in(const struct node_stakes *s, struct node_stake 
     *out = read_stake(&a, registry, validator);
     if (a.err == TD_OK)
         add_previous(&a, out, validator);
+    return a.err;
+}
+
+enum td_error node_stakes_unbonding(const struct node_stakes *s, struct node_unbonding *out,
+                                    const struct td_addr *registry, const struct td_addr *validator)
+{
+    struct asking a = {.s = s};
+    struct abi_registry_reductions_result is;
+    *out = (struct node_unbonding){};
+    if (!ask_if_known(&a, registry, abi_registry_reductions(*validator, &is)))
+        return a.err;
+    *out = (struct node_unbonding){.has_reductions = true,
+                                   .waiting = is.waiting,
+                                   .paid = is.paid,
+                                   .count = l1_abi_u64(is.count),
+                                   .since_s = l1_abi_u64(is.since)};
+    ask(&a, registry, abi_registry_penalty(*validator, &out->penalty));
     return a.err;
 }
 
@@ -274,6 +302,23 @@ static void add_newcomers(struct asking *a, struct node_stakes_search *p, struct
         *p = (struct node_stakes_search){.found = p->found};
 }
 
+/* A reduction is freed only by a later set, even one with the same weights, and no view says that
+ * one is due.  Earlier registries have no reductions, and release 0.1's would seal anything. */
+static bool takes_seal(struct asking *a, const struct node_members *m)
+{
+    uint8_t data[L1_ABI_SELECTOR + (2u + BFT_SIGNERS_MAX) * L1_ABI_WORD], reason[L1_ABI_SELECTOR];
+    struct abi_registry_exit_allowance_result exits;
+    struct td_writer w;
+    bool reverted = true;
+    if (!ask_if_known(a, &a->s->registry, abi_registry_exit_allowance(&exits)))
+        return false;
+    td_writer_init(&w, data, sizeof data);
+    abi_registry_seal(&w, m->list, m->count);
+    const struct l1_rpc_call call = {.to = a->s->registry, .data = td_bytes_of(data, w.len)};
+    a->err = l1_rpc_try(a->s->rpc, &call, &a->s->at, &reverted, reason);
+    return !reverted;
+}
+
 enum td_error node_stakes_search(const struct node_stakes *s, struct node_stakes_search *search,
                                  uint32_t requests, struct node_members *out, bool *changed)
 {
@@ -283,8 +328,8 @@ enum td_error node_stakes_search(const struct node_stakes *s, struct node_stakes
     out->count = 0;
     for (uint32_t i = 0; i < sealed.count; i++)
         add_if_active(&a, out, sealed.list[i]);
-    /* Where nobody left, weight can only have come. */
-    *changed = out->count != sealed.count || s->active_weight != s->sealed_weight;
+    *changed = out->count != sealed.count || s->active_count != sealed.count ||
+               s->active_weight != s->sealed_weight || takes_seal(&a, out);
     for (uint32_t i = 0; i < search->found.count; i++)
         if (!has(&sealed, &search->found.list[i]))
             add_if_active(&a, out, search->found.list[i]);

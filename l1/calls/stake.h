@@ -55,6 +55,14 @@ struct node_stake {
     } present, previous;
 };
 
+/* What is on its way out of a stake, in wei. */
+struct node_unbonding {
+    bool has_reductions;         /* false: a registry up to release 0.5, and the rest is zero */
+    struct td_wei waiting, paid; /* of reductions; `paid` ever */
+    uint64_t count, since_s;     /* of those that wait; when the first was made */
+    struct td_wei penalty;       /* what a slashed key loses at its withdrawal, as far as known */
+};
+
 /* Weight that may join (docs/operate/join.md). */
 struct node_allowance {
     uint64_t available, capacity; /* now; when it is full */
@@ -79,6 +87,12 @@ TD_MUST_CHECK enum td_error node_stakes_get_in(const struct node_stakes *s, stru
                                                const struct td_addr *registry,
                                                const struct td_addr *validator);
 
+/* Of the key in any registry. */
+TD_MUST_CHECK enum td_error node_stakes_unbonding(const struct node_stakes *s,
+                                                  struct node_unbonding *out,
+                                                  const struct td_addr *registry,
+                                                  const struct td_addr *validator);
+
 /* TD_E_NOTFOUND: the registry is release 0.1's, which has none. */
 TD_MUST_CHECK enum td_error node_stakes_allowance(const struct node_stakes *s,
                                                   struct node_allowance *out);
@@ -88,8 +102,8 @@ void node_allowance_print(char out[NODE_ALLOWANCE_TEXT_BYTES], const struct node
                           const struct td_wei *unit);
 
 /* The active validators, as `seal` wants them; *changed: they or their weights are not the newest
- * set's.  The registry keeps no list: newcomers are found in its events, from the newest block back
- * until none is missing. */
+ * set's, or a reduction waits for a set that can be sealed now.  The registry keeps no list:
+ * newcomers are found in its events, from the newest block back until none is missing. */
 TD_MUST_CHECK enum td_error node_stakes_active(const struct node_stakes *s,
                                                struct node_members *out, bool *changed);
 
