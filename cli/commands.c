@@ -25,6 +25,7 @@
 #include "cli/monitor/bundle.h"
 #include "cli/monitor/status.h"
 #include "cli/monitor/top.h"
+#include "cli/pool/command.h"
 #include "cli/prover/prover.h"
 #include "cli/user/encrypt.h"
 #include "cli/user/escape.h"
@@ -68,6 +69,7 @@ static const struct {
      node_volition_run},
     {USE, "encrypt", "hide a transaction until its place in a block is final", node_encrypt_run},
     {USE, "escape", "settle waiting requests without any validator", node_escape_command},
+    {USE, "pool", "delegate stake to a validator, redeem it, or open a pool", node_pool_run},
     {USE, "program", "start, pack and try a native program in C or Rust", node_program_run},
     {OPERATE, "config", "check and show the options, or print their defaults", node_config_run},
     {OPERATE, "keys", "create, list, import and export keys", node_keys_run},

@@ -59,9 +59,11 @@ static const char GOV[] =
     "  --value AMOUNT   ether that a `call` takes, or that `execute` sends along\n" COMMON;
 
 static const char REWARDS[] =
-    "usage: tandem rewards show [ADDRESS] | claim\n\n"
+    "usage: tandem rewards show [ADDRESS] | claim | fund AMOUNT\n\n"
     "  show   what an account has earned as a prover and as the owner of validators\n"
-    "  claim  distribute the fees of settled proofs, and pay the sender its part\n\n"
+    "  claim  distribute the fees of settled proofs, and pay the sender its part\n"
+    "  fund   give ether, for good, to refund the commits that the chain's fees do not cover\n\n"
+    "  --again HASH     fund once more, after an earlier run has named HASH\n"
     "  --to ADDR        the recipient; else the sender\n"
     "  --proofs N       distribute at most so many proofs, each in a transaction (32)\n" COMMON;
 
@@ -88,11 +90,12 @@ static const struct {
     [NODE_GOV_GATEKEEPER] = {"gov gatekeeper", GOV, COLD, 1, 3},
     [NODE_GOV_REWARDS_SHOW] = {"rewards show", REWARDS, "", 0, 1},
     [NODE_GOV_REWARDS_CLAIM] = {"rewards claim", REWARDS, "--to --proofs" COLD, 0, 0},
+    [NODE_GOV_REWARDS_FUND] = {"rewards fund", REWARDS, "--again" COLD, 1, 1},
 };
 
 static int dispatch(enum node_gov_command command, FILE *out, FILE *err, int argc, char **argv)
 {
-    struct node_gov_options o = {.print = false};
+    struct node_gov_options o = {.session.pays = command == NODE_GOV_REWARDS_FUND};
     struct session_options *s = &o.session;
     struct node_cli_flag flags[] = {{"--l1", NULL, &s->l1},
                                     {"--rpc", NULL, &s->rpc},
@@ -100,6 +103,7 @@ static int dispatch(enum node_gov_command command, FILE *out, FILE *err, int arg
                                     {"--contract", NULL, &s->contract},
                                     {"--unsigned", NULL, &s->cold.file},
                                     {"--from", NULL, &s->cold.from},
+                                    {"--again", NULL, &s->again},
                                     {"--out", NULL, &o.out},
                                     {"--valid-for", NULL, &o.valid_for},
                                     {"--print", &o.print, NULL},

@@ -26,6 +26,7 @@ bool gov_execute(struct l1_session *s);
 bool gov_cancel(struct l1_session *s);
 bool gov_rewards_show(struct l1_session *s);
 bool gov_rewards_claim(struct l1_session *s);
+bool gov_rewards_fund(struct l1_session *s);
 
 /* ---- contracts.c: questions to L1's newest block */
 

@@ -19,6 +19,7 @@ static const struct {
     [NODE_GOV_GATEKEEPER] = {gov_gatekeeper, true},
     [NODE_GOV_REWARDS_SHOW] = {gov_rewards_show, false},
     [NODE_GOV_REWARDS_CLAIM] = {gov_rewards_claim, true},
+    [NODE_GOV_REWARDS_FUND] = {gov_rewards_fund, true},
 };
 
 int node_gov_run(enum node_gov_command command, const struct node_gov_options *options,

@@ -159,7 +159,8 @@ bool session_begin(struct l1_session *s, const char *format, ...)
     struct td_keccak k;
     struct td_hash hash;
     va_list args;
-    if (s->cold.file != NULL) /* only L1 knows what such an account has sent */
+    const bool is_cold = s->cold.file != NULL;
+    if (is_cold && !s->o->pays) /* only L1 knows what such an account has sent */
         return true;
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
@@ -174,9 +175,9 @@ bool session_begin(struct l1_session *s, const char *format, ...)
     s->code = node_home_folder(s->cli, s->err, s->journal, NULL);
     if (s->code != NODE_EXIT_OK)
         return false;
-    snprintf(name, sizeof name, "bridge/%.32s.run", text + 2);
+    snprintf(name, sizeof name, "bridge/%.32s.%s", text + 2, is_cold ? "unsigned" : "run");
     node_cli_home_path(s->journal, s->cli, name);
-    return open_run(s, &hash);
+    return is_cold ? session_check_written(s) : open_run(s, &hash);
 }
 
 void session_end(struct l1_session *s)
@@ -353,7 +354,7 @@ bool session_started(struct l1_session *s, const struct session_step *step, bool
     if (!*started)
         return good;
     session_say(s, "%s: continuing an earlier run, which has sent it", step->name);
-    return !s->o->pays || report_resumed(s, name, &p);
+    return !s->o->pays || step->preparatory || report_resumed(s, name, &p);
 }
 
 bool session_try(struct l1_session *s, struct session_step *step)
@@ -365,6 +366,8 @@ bool session_try(struct l1_session *s, struct session_step *step)
         TD_ASSERT(!step->on_l2);
         s->code = l1_unsigned_add(&s->cold, s->cli, s->err, s->l1, step->name, &step->call,
                                   &step->refused, step->reason);
+        if (s->code == NODE_EXIT_OK && s->o->pays && !step->refused && !step->preparatory)
+            (void)session_note_written(s, step);
         return s->code == NODE_EXIT_OK && (step->refused || step->preparatory);
     }
     step->call.needs_reserve = !step->on_l2; /* other users' requests may go first */

@@ -119,6 +119,10 @@ struct session_step {
     bool on_l2;
     bool preparatory; /* a later step follows in nonce order: a block suffices, confirmed or not */
     struct l1_call call;
+    /* Of a payment that a cold account can make: an event of call.to, whose last topic is the
+     * account and whose data is `amount`. */
+    const struct l1_abi_entry *event;
+    struct td_wei amount;
     /* Results. */
     bool refused;
     uint8_t reason[L1_REVERT_BYTES];
@@ -127,7 +131,8 @@ struct session_step {
 };
 
 /* Continue the unfinished command that has this description, or begin one.  --again replaces
- * the run that has sent its hash.  It fails while another process runs that command. */
+ * the run that has sent its hash.  It fails while another process runs that command.  For a cold
+ * account's payment it is session_check_written. */
 __attribute__((format(printf, 2, 3))) bool session_begin(struct l1_session *s, const char *format,
                                                          ...);
 /* Nothing is left to continue, once the result has been reported. */
@@ -146,6 +151,13 @@ bool session_started(struct l1_session *s, const struct session_step *step, bool
 bool session_try(struct l1_session *s, struct session_step *step);
 /* The same where a refusal ends the command. */
 bool session_send(struct l1_session *s, struct session_step *step);
+
+/* ---- written.c: for send.c, which has set s->journal */
+
+/* False if an earlier run has written this payment, unless --again names that: with an error while
+ * L1 does not have it, and else without. */
+bool session_check_written(struct l1_session *s);
+bool session_note_written(struct l1_session *s, const struct session_step *step);
 
 /* Fails unless the chain has a bridge, and with it all contracts of protocol version 2.  With
  * those of release 0.1, s->contract is zero. */

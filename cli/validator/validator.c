@@ -6,6 +6,7 @@
 
 #include "base/core/hex.h"
 #include "cli/monitor/ask.h"
+#include "cli/session/session.h"
 #include "cli/validator/validator_internal.h"
 #include "common/config/typed.h"
 #include "common/exit_codes.h"
@@ -87,13 +88,28 @@ static void put_number(struct info *n, const char *name, uint64_t number)
                                                          : json_integer((json_int_t)number));
 }
 
+static void put_amount_if_any(struct info *n, const char *name, const struct td_wei *amount)
+{
+    if (!td_wei_is_zero(amount))
+        session_put_amount(n->result, name, amount);
+}
+
+static void put_address_if_any(struct info *n, const char *name, const struct td_addr *address)
+{
+    if (!td_addr_is_zero(address))
+        session_put_address(n->result, name, address);
+}
+
 static void fill_registry(struct info *n)
 {
     static const char *const STATES[] = {"unknown", "active", "leaving", "gone", "slashed"};
     const struct node_stake *own = &n->v->own;
     char text[VALIDATOR_TEXT_BYTES];
     struct node_allowance allowance;
+    struct td_addr committer;
     enum td_error err = validator_read(n->v);
+    if (err == TD_OK)
+        err = validator_read_committer(n->v, &n->v->key.addr, &committer);
     if (err != TD_OK) {
         put_text(n, "l1Trouble", validator_trouble(n->v, err));
         return;
@@ -104,10 +120,7 @@ static void fill_registry(struct info *n)
     put_number(n, "l1Epoch", n->v->stakes.epochs - 1u);
     if (node_stakes_allowance(&n->v->stakes, &allowance) == TD_OK)
         put_number(n, "l1Allowance", allowance.available);
-    if (!td_wei_is_zero(&own->previous.amount)) {
-        td_wei_print(text, &own->previous.amount);
-        put_text(n, "l1OldStake", text);
-    }
+    put_amount_if_any(n, "l1OldStake", &own->previous.amount);
     if (own->previous.state != NODE_STAKE_UNKNOWN) {
         td_addr_print(text, &own->previous.registry);
         put_text(n, "l1OldRegistry", text);
@@ -121,6 +134,10 @@ static void fill_registry(struct info *n)
         put_number(n, "l1FirstSet", own->first_set);
         put_number(n, "l1FirstEpoch", own->first_epoch);
     }
+    put_amount_if_any(n, "l1Reducing", &n->v->unbonding.waiting);
+    put_amount_if_any(n, "l1Penalty", &n->v->unbonding.penalty);
+    put_address_if_any(n, "l1Pool", &n->v->pool.address);
+    put_address_if_any(n, "l1Committer", &committer);
     (void)json_object_set_new(n->result, "l1Signs", json_boolean(own->signs));
     validator_outlook(n->v, text);
     put_text(n, "outlook", text);
@@ -140,7 +157,8 @@ static void print(const struct info *n, FILE *out)
         char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT);
         char amount[NODE_AMOUNT_TEXT_BYTES];
         struct td_wei wei;
-        const bool stake = strncmp(key, "l1", 2) == 0 && strstr(key, "Stake") != NULL;
+        const bool stake = (strncmp(key, "l1", 2) == 0 && strstr(key, "Stake") != NULL) ||
+                           strcmp(key, "l1Reducing") == 0 || strcmp(key, "l1Penalty") == 0;
         if (stake && node_amount_parse(&wei, json_string_value(value)) == NULL)
             fprintf(out, "%-14s %s\n", key, node_amount_print(amount, &wei));
         else if (!json_is_null(value))
@@ -188,12 +206,15 @@ static int run_info(struct validator_command *v)
 /* ---- dispatch */
 
 static const char USAGE[] =
-    "usage: tandem validator info | list | report | join --stake AMOUNT | exit | slash | evict | "
-    "endorse | restart\n\n"
+    "usage: tandem validator info | list | report | join --stake AMOUNT | reduce --stake AMOUNT | "
+    "withdraw | exit | name-committer | slash | evict | endorse | restart\n\n"
     "  info    the validator key of this home: what the running node and L1 say of it\n"
     "  list    the validator set, and who is joining or leaving it\n"
-    "  report [ADDRESS]  a member's turns, earnings and gas by day; else this home's\n"
+    "  report [ADDRESS]  a member's turns, earnings, gas and refunds by day; else this home's\n"
     "  join    register it on L1, or raise its stake to AMOUNT (32ether, 1.5gwei, or wei)\n"
+    "  reduce  lower its stake to AMOUNT; the rest unbonds\n"
+    "  withdraw  pay its owner what has unbonded: reductions, or a stake that left or was slashed\n"
+    "  name-committer [ADDRESS]  have this account's commits refunded; else the home's L1 account\n"
     "  exit    leave the set; run again after the unbonding delay, it pays the stake back\n"
     "  slash   send the evidence of equivocation that this node holds to L1, and that against\n"
     "          the signers of a batch on L1 who have certified another one here\n"
@@ -201,6 +222,7 @@ static const char USAGE[] =
     "  endorse         sign a halted chain's last blocks, so that L1 takes them before a restart\n"
     "  restart         sign a new era for a halted chain, after its last committed batch\n\n"
     "  --days N        report: so many days (7)\n"
+    "  --csv           report: only the days, for a spreadsheet\n"
     "  --out FILE      evict, endorse, restart: also write the signature there\n"
     "  --yes           endorse, restart: do not ask\n"
     "  --discard       restart: drop the unproven batches; give it with --send too\n"
@@ -208,15 +230,24 @@ static const char USAGE[] =
     "  --send SIG…     evict, endorse, restart: send these signatures, or files of them, to L1\n"
     "  --sender FILE   keystore or hex key that pays and owns the stake; else [l1] keystore\n"
     "  --sender-password-file F  opens that keystore\n"
-    "  " L1_UNSIGNED_USAGE "  join, exit: write the calls of that owner, and send none\n"
+    "  " L1_UNSIGNED_USAGE "  join to name-committer: write that owner's calls, and send none\n"
     "  --replace ADDR  join, where all places are taken: a validator with less stake\n"
     "  --at-once       join in one step, even if that turns encryption off for an epoch\n"
-    "  --again         join: the payment that --unsigned wrote last will never be sent\n"
-    "  --registry ADDR join: a successor that waits; exit: only the registry that was replaced\n"
+    "  --again         join, reduce: the call that --unsigned wrote last will never be sent\n"
+    "  --registry ADDR join: a successor that waits; exit, withdraw: only a replaced registry\n"
     "  --l1 URL        a node of L1; else [l1] endpoints\n\n"
     "With --json, one that sends prints its `transactions`, and any unsigned `calls`.\n"
     "Interrupted, each goes on when it is run again.\n"
     "Exit: 0 done, or only waiting is left; 1 refused; 69 L1 does not answer.";
+
+static const char CREATE_USAGE[] =
+    "usage: tandem pool create --stake AMOUNT --commission RATE\n\n"
+    "Opens a pool for this home's validator key, and joins the set with it.  The sender becomes\n"
+    "the operator.  Its stake must stay a tenth of the pool's, and takes a penalty first.\n\n"
+    "  --stake AMOUNT     the total of the operator's own stake\n"
+    "  --commission RATE  the operator's part of the pool's pay, such as 10%\n"
+    "  --sender, --unsigned, --from, --replace, --at-once, --again, --l1  as for `tandem "
+    "validator`";
 
 static const struct {
     const char *name, *command;
@@ -224,11 +255,19 @@ static const struct {
     const char *flags; /* beside --l1 */
     size_t words_max;
 } COMMANDS[] = {
+    {NULL, "pool create", validator_create_pool,
+     "--sender --unsigned --from --stake --commission --replace --at-once --again", 0},
     {"info", "validator info", run_info, "", 0},
     {"list", "validator list", validator_list, "", 0},
-    {"report", "validator report", validator_report, "--days", 1},
+    {"report", "validator report", validator_report, "--days --csv", 1},
     {"join", "validator join", validator_join,
      "--sender --registry --unsigned --from --stake --replace --at-once --again", 0},
+    {"reduce", "validator reduce", validator_reduce, "--sender --unsigned --from --stake --again",
+     0},
+    {"withdraw", "validator withdraw", validator_withdraw, "--sender --registry --unsigned --from",
+     0},
+    {"name-committer", "validator name-committer", validator_name_committer,
+     "--sender --unsigned --from", 1},
     {"exit", "validator exit", validator_exit, "--sender --registry --unsigned --from", 0},
     {"slash", "validator slash", validator_slash, "--sender", 0},
     {"evict", "validator evict", validator_evict, "--sender --send --out", NODE_CLI_WORDS_MAX},
@@ -238,6 +277,8 @@ static const struct {
      "--sender --send --out --yes --discard --force", NODE_CLI_WORDS_MAX},
 };
 
+#define POOL_CREATE 0u
+
 /* With --json, what a command that sends has to say goes to standard error. */
 static int run_command(struct validator_command *v, size_t which)
 {
@@ -245,7 +286,7 @@ static int run_command(struct validator_command *v, size_t which)
     int (*run)(struct validator_command *) = COMMANDS[which].run;
     FILE *out = c->out;
     if (c->cli.json &&
-        (v->send || run == validator_join || run == validator_exit || run == validator_slash)) {
+        (v->send || run == validator_slash || strstr(COMMANDS[which].flags, "--from") != NULL)) {
         v->result = json_pack("{s:[]}", "transactions");
         c->out = c->err;
     }
@@ -269,6 +310,7 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
     struct node_cli_flag flags[] = {
         {.name = "--l1", .value = &v->l1.url},
         {.name = "--days", .value = &v->days},
+        {.name = "--csv", .seen = &v->csv},
         {.name = "--force", .seen = &v->force},
         {.name = "--discard", .seen = &v->discard},
         {.name = "--yes", .seen = &v->yes},
@@ -279,13 +321,14 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
         {.name = "--unsigned", .value = &v->l1.cold.file},
         {.name = "--from", .value = &v->l1.cold.from},
         {.name = "--stake", .value = &v->stake},
+        {.name = "--commission", .value = &v->commission},
         {.name = "--replace", .value = &v->replace},
         {.name = "--at-once", .seen = &v->at_once},
         {.name = "--again", .seen = &v->again},
     };
     struct node_cli_spec spec = {.command = COMMANDS[which].command,
                                  .prints_json = true,
-                                 .usage = USAGE,
+                                 .usage = which == POOL_CREATE ? CREATE_USAGE : USAGE,
                                  .flags = flags,
                                  .flag_count = 1,
                                  .words_max = COMMANDS[which].words_max};
@@ -311,6 +354,11 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
     return code;
 }
 
+int node_pool_create_run(FILE *out, FILE *err, int argc, char **argv)
+{
+    return dispatch(POOL_CREATE, out, err, argc, argv);
+}
+
 int node_validator_run(FILE *out, FILE *err, int argc, char **argv)
 {
     const char *word = argc < 2 ? "" : argv[1];
@@ -318,7 +366,7 @@ int node_validator_run(FILE *out, FILE *err, int argc, char **argv)
         fprintf(out, "%s\n", USAGE);
         return NODE_EXIT_OK;
     }
-    for (size_t i = 0; i < sizeof COMMANDS / sizeof COMMANDS[0]; i++)
+    for (size_t i = POOL_CREATE + 1u; i < sizeof COMMANDS / sizeof COMMANDS[0]; i++)
         if (strcmp(word, COMMANDS[i].name) == 0)
             return dispatch(i, out, err, argc - 1, argv + 1);
     if (word[0] != '\0')

@@ -42,6 +42,21 @@ static void add_signing(json_t *rows, const json_t *status)
     }
 }
 
+static enum td_error add_terms(const struct validator_command *v, json_t *row,
+                               const struct td_addr *address, const struct td_addr *owner)
+{
+    struct td_addr committer;
+    struct node_pool pool;
+    enum td_error err = validator_read_committer(v, address, &committer);
+    if (err == TD_OK && !td_addr_is_zero(&committer))
+        session_put_address(row, "committer", &committer);
+    if (err == TD_OK)
+        err = validator_read_pool(v, &pool, address, owner);
+    if (err == TD_OK && !td_addr_is_zero(&pool.address))
+        session_put_number(row, "commission", pool.commission);
+    return err;
+}
+
 static enum td_error add_registry(struct validator_command *v, json_t *rows, bool has_node)
 {
     struct node_members active;
@@ -51,6 +66,8 @@ static enum td_error add_registry(struct validator_command *v, json_t *rows, boo
     enum td_error err = node_stakes_read(&v->stakes, v->l1.rpc, &v->l1.genesis.contract);
     if (err == TD_OK)
         err = node_stakes_active(&v->stakes, &active, &changed);
+    if (err == TD_OK)
+        err = validator_read_payers(v);
     for (uint32_t i = 0; err == TD_OK && i < active.count; i++)
         (void)row_of(rows, &active.list[i]);
     json_object_foreach(rows, key, row)
@@ -69,6 +86,7 @@ static enum td_error add_registry(struct validator_command *v, json_t *rows, boo
                          : signs                            ? "signs"
                          : has_node                         ? "joining"
                                                             : "active");
+        err = add_terms(v, row, &address, &stake.owner);
     }
     return err;
 }
@@ -83,12 +101,31 @@ static uint64_t stake_of(const json_t *row)
     return number(row, json_object_get(row, "stake") != NULL ? "stake" : "l1Weight");
 }
 
-static void print(FILE *out, const json_t *list, const json_t *status)
+static void print_count(FILE *out, int width, const json_t *row, const char *name)
+{
+    if (json_object_get(row, name) != NULL)
+        fprintf(out, " %*" PRIu64, width, number(row, name));
+    else
+        fprintf(out, " %*s", width, "-");
+}
+
+static void print_terms(FILE *out, const json_t *row)
+{
+    char rate[NODE_COMMISSION_TEXT_BYTES] = "-";
+    if (json_object_get(row, "commission") != NULL)
+        node_commission_print(rate, (uint16_t)number(row, "commission"));
+    fprintf(out, "%10s", rate);
+    print_count(out, 7, row, "commits");
+    print_count(out, 5, row, "commitTurns");
+    fputs("  ", out);
+}
+
+static void print(FILE *out, const json_t *list, const json_t *status, uint64_t commits)
 {
     const json_t *row, *quorum = json_object_get(status, "quorum");
     size_t index;
-    fprintf(out, "%-42s %7s  %-7s  %-6s %8s %7s  %s\n", "validator", "stake", "state", "online",
-            "blocks", "missed", "name");
+    fprintf(out, "%-42s %7s  %-7s  %-6s %8s %7s  %10s %7s %5s  %s\n", "validator", "stake", "state",
+            "online", "blocks", "missed", "commission", "commits", "turns", "name");
     json_array_foreach(list, index, row)
     {
         const json_t *online = json_object_get(row, "online");
@@ -99,6 +136,9 @@ static void print(FILE *out, const json_t *list, const json_t *status)
         if (online != NULL)
             fprintf(out, "%-6s %8" PRIu64 " %7" PRIu64 "  ", json_is_true(online) ? "yes" : "no",
                     number(row, "blocks"), number(row, "missed"));
+        else
+            fprintf(out, "%-6s %8s %7s  ", "-", "-", "-");
+        print_terms(out, row);
         td_text_print(out, td_bytes_of_text(name != NULL ? name : ""));
         fputs(json_is_true(json_object_get(row, "self")) ? " (this node)\n" : "\n", out);
     }
@@ -109,9 +149,15 @@ static void print(FILE *out, const json_t *list, const json_t *status)
                 ".\nBlocks and missed turns count from this node's start; see `tandem validator "
                 "report ADDRESS`.\n",
                 number(status, "epoch"), number(quorum, "stake"), number(quorum, "needed"));
+    if (commits > 0)
+        fprintf(out,
+                "Of L1's last %" PRIu64 " batches, \"commits\" were sent by the member's named "
+                "account, and \"turns\" were its turn.\n",
+                commits);
 }
 
-static void show(const struct validator_command *v, json_t *rows, const json_t *status)
+static void show(const struct validator_command *v, json_t *rows, const json_t *status,
+                 uint64_t commits)
 {
     json_t *list = json_array(), *row;
     const char *key;
@@ -126,7 +172,7 @@ static void show(const struct validator_command *v, json_t *rows, const json_t *
         (void)json_dumpf(list, v->l1.prover.out, JSON_COMPACT);
         fputc('\n', v->l1.prover.out);
     } else {
-        print(v->l1.prover.out, list, status);
+        print(v->l1.prover.out, list, status, commits);
     }
     json_decref(list);
 }
@@ -157,7 +203,8 @@ int validator_list(struct validator_command *v)
                                       NULL) /* L1 failed before it told of this one */
         (void) json_object_del(rows, key);
     if (code == NODE_EXIT_OK)
-        show(v, rows, status);
+        show(v, rows, status,
+             v->l1.rpc != NULL && err == TD_OK ? validator_count_commits(v, rows) : 0);
     json_decref(rows);
     json_decref(status);
     node_ask_reset(&node);

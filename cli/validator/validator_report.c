@@ -16,6 +16,7 @@
 #include "home/l1_client.h"
 #include "l1/calls/earnings.h"
 
+#define ETHER_DECIMALS 18u
 #define DAY_S 86400u
 #define GWEI UINT64_C(1000000000)
 
@@ -145,6 +146,11 @@ static void put_amount_or_null(json_t *object, const char *name, bool is_known, 
         (void)json_object_set_new(object, name, json_null());
 }
 
+static bool has_refunds(const struct report *r)
+{
+    return r->has_earnings && !td_addr_is_zero(&r->earnings.committer);
+}
+
 static json_t *describe_day(const struct report *r, uint64_t age)
 {
     const struct day *d = &r->days[age];
@@ -167,6 +173,7 @@ static json_t *describe_day(const struct report *r, uint64_t age)
     put_amount_or_null(row, "earned", is_paid, r->earnings.days[age].validating);
     put_amount_or_null(row, "earnedByProving", is_paid && r->is_own, r->earnings.days[age].proving);
     put_amount_or_null(row, "gas", s->spent_count > 0 && day >= s->spent[0].day, gas);
+    put_amount_or_null(row, "refunded", is_paid && has_refunds(r), r->earnings.days[age].refunded);
     return row;
 }
 
@@ -176,6 +183,10 @@ static json_t *describe(const struct report *r)
     session_put_address(root, "address", &r->member);
     if (r->has_earnings && r->v->own.state != NODE_STAKE_UNKNOWN)
         session_put_address(root, "owner", &r->v->own.owner);
+    if (!td_addr_is_zero(&r->v->pool.address))
+        session_put_number(root, "commission", r->v->pool.commission);
+    if (has_refunds(r))
+        session_put_address(root, "committer", &r->earnings.committer);
     for (uint64_t age = r->day_count; age-- > 0;)
         (void)json_array_append_new(days, describe_day(r, age));
     (void)json_object_set_new(root, "days", days);
@@ -186,6 +197,8 @@ static json_t *describe(const struct report *r)
     json_decref(causes);
     put_amount_or_null(root, "earned", r->has_earnings, r->earnings.total);
     put_amount_or_null(root, "uncollected", r->has_earnings, r->earnings.uncollected);
+    put_amount_or_null(root, "refundsUncovered", has_refunds(r), r->earnings.uncovered);
+    put_amount_or_null(root, "refundsUnclaimed", has_refunds(r), r->earnings.credit);
     return root;
 }
 
@@ -228,28 +241,51 @@ static void print_missed(FILE *out, json_t *root)
                     count(causes, node_miss_name(miss)));
 }
 
+static void print_totals(const struct report *r, FILE *out)
+{
+    char a[NODE_AMOUNT_TEXT_BYTES], b[NODE_AMOUNT_TEXT_BYTES], account[TD_ADDR_TEXT_BYTES];
+    fprintf(out, "\nearned in all  %s, of which %s is not collected yet\n",
+            session_ether_print(a, &r->earnings.total),
+            session_ether_print(b, &r->earnings.uncollected));
+    td_addr_print(account, &r->earnings.committer);
+    if (has_refunds(r))
+        fprintf(out, "refunds        to %s: %s is not claimed yet, and %s waits for fees\n",
+                account, session_ether_print(a, &r->earnings.credit),
+                session_ether_print(b, &r->earnings.uncovered));
+    else if (!td_addr_is_zero(&r->v->payers.list[0].refunds))
+        fputs("refunds        none, until its owner runs `tandem validator name-committer`\n", out);
+}
+
 static void print(const struct report *r, FILE *out, json_t *root)
 {
     char a[NODE_AMOUNT_TEXT_BYTES], b[NODE_AMOUNT_TEXT_BYTES], c[NODE_AMOUNT_TEXT_BYTES];
+    char d[NODE_AMOUNT_TEXT_BYTES];
     const char *owner = json_string_value(json_object_get(root, "owner"));
     const json_t *day;
     size_t index;
     bool is_pruned = false;
     fprintf(out, "validator  %s%s\n", json_string_value(json_object_get(root, "address")),
             r->is_own ? ", this home's" : "");
-    if (owner != NULL)
+    if (!td_addr_is_zero(&r->v->pool.address))
+        fprintf(
+            out,
+            "owner      %s, a pool: its accounts share what it earns, less a commission of %s\n",
+            owner, node_commission_print(a, r->v->pool.commission));
+    else if (owner != NULL)
         fprintf(out, "owner      %s\n", owner);
-    fprintf(out, "\n%-10s  %7s %7s %7s %8s  %12s %12s %12s\n", "day (UTC)", "turns", "blocks",
-            "missed", "excluded", "earned ETH", "proving ETH", "gas ETH");
+    fprintf(out, "\n%-10s  %7s %7s %7s %8s  %12s %12s %12s %12s\n", "day (UTC)", "turns", "blocks",
+            "missed", "excluded", "earned ETH", "proving ETH", "gas ETH", "refunded ETH");
     json_array_foreach(json_object_get(root, "days"), index, day)
     {
         const bool lacks = json_is_true(json_object_get(day, "pruned"));
         is_pruned |= lacks;
-        fprintf(
-            out, "%-10s%c %7" PRIu64 " %7" PRIu64 " %7" PRIu64 " %8" PRIu64 "  %12s %12s %12s\n",
-            json_string_value(json_object_get(day, "date")), lacks ? '*' : ' ', count(day, "turns"),
-            count(day, "blocks"), count(day, "missed"), count(day, "excludedEpochs"),
-            ether(a, day, "earned"), ether(b, day, "earnedByProving"), ether(c, day, "gas"));
+        fprintf(out,
+                "%-10s%c %7" PRIu64 " %7" PRIu64 " %7" PRIu64 " %8" PRIu64
+                "  %12s %12s %12s %12s\n",
+                json_string_value(json_object_get(day, "date")), lacks ? '*' : ' ',
+                count(day, "turns"), count(day, "blocks"), count(day, "missed"),
+                count(day, "excludedEpochs"), ether(a, day, "earned"),
+                ether(b, day, "earnedByProving"), ether(c, day, "gas"), ether(d, day, "refunded"));
     }
     if (is_pruned)
         fputs("* incomplete: this node has pruned blocks of the day, or never had them\n", out);
@@ -257,9 +293,35 @@ static void print(const struct report *r, FILE *out, json_t *root)
         fputs("L1's endpoint has pruned the events of the days without earnings\n", out);
     print_missed(out, root);
     if (r->has_earnings)
-        fprintf(out, "\nearned in all  %s, of which %s is not collected yet\n",
-                session_ether_print(a, &r->earnings.total),
-                session_ether_print(b, &r->earnings.uncollected));
+        print_totals(r, out);
+}
+
+/* The JSON's days, with its names.  Amounts are exact and in ether, and empty where unknown. */
+static void print_csv(FILE *out, const json_t *root)
+{
+    char text[NODE_TOKEN_AMOUNT_TEXT_BYTES];
+    const char *name;
+    json_t *day, *value;
+    size_t index;
+    json_array_foreach(json_object_get(root, "days"), index, day)
+    {
+        struct td_wei amount;
+        if (index == 0)
+            json_object_foreach(day, name, value)
+                fprintf(out, "%s%s", strcmp(name, "date") == 0 ? "" : ",", name);
+        json_object_foreach(day, name, value)
+        {
+            const char *string = json_string_value(value);
+            fputc(strcmp(name, "date") == 0 ? '\n' : ',', out);
+            if (string != NULL && node_amount_parse(&amount, string) == NULL)
+                string = node_token_amount_print(text, &amount, ETHER_DECIMALS, "ETH");
+            if (string != NULL)
+                fprintf(out, "%.*s", (int)strcspn(string, " "), string);
+            else if (!json_is_null(value))
+                (void)json_dumpf(value, out, JSON_ENCODE_ANY);
+        }
+    }
+    fputc('\n', out);
 }
 
 /* ---- the command */
@@ -288,6 +350,8 @@ static int gather(struct report *r)
     struct validator_command *v = r->v;
     if (v->days != NULL && !node_cli_number(&r->day_count, v->days, 1, NODE_EARNINGS_DAYS_MAX))
         return VALIDATOR_FAIL(v, NODE_EXIT_USAGE, "--days: 1 to %u", NODE_EARNINGS_DAYS_MAX);
+    if (v->csv && r->cli->json)
+        return VALIDATOR_FAIL(v, NODE_EXIT_USAGE, "--csv and --json exclude each other");
     int code = validator_connect(v);
     if (code == NODE_EXIT_OK)
         code = choose_member(r);
@@ -317,6 +381,8 @@ int validator_report(struct validator_command *v)
     if (root != NULL && r->cli->json) {
         (void)json_dumpf(root, v->l1.prover.out, JSON_COMPACT);
         fputc('\n', v->l1.prover.out);
+    } else if (root != NULL && v->csv) {
+        print_csv(v->l1.prover.out, root);
     } else if (root != NULL) {
         print(r, v->l1.prover.out, root);
     }

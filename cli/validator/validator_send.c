@@ -42,6 +42,16 @@ static int note(struct validator_command *v, const char **refusal, const char *w
     return code != NODE_EXIT_OK ? code : refused ? refuse(v, refusal, reason) : VALIDATOR_NOTED;
 }
 
+static int try_out(struct validator_command *v, const char **refusal, const struct l1_call *call)
+{
+    const struct l1_rpc_call trial = {
+        .from = v->account, .to = call->to, .value = call->value, .data = call->data};
+    uint8_t reason[L1_REVERT_BYTES] = {};
+    bool refused;
+    const enum td_error err = l1_rpc_try(v->l1.rpc, &trial, &v->stakes.at, &refused, reason);
+    return refused ? refuse(v, refusal, reason) : validator_check(v, err);
+}
+
 /* Names recur from run to run, so a try that is done does not count for this call. */
 int validator_send(struct validator_command *v, const char **refusal, const char *what,
                    const struct l1_call *call)
@@ -49,6 +59,8 @@ int validator_send(struct validator_command *v, const char **refusal, const char
     char tx[TD_HASH_TEXT_BYTES];
     struct l1_progress end;
     *refusal = NULL;
+    if (v->is_trial)
+        return try_out(v, refusal, call);
     if (v->l1.cold.file != NULL)
         return note(v, refusal, what, call);
     int code = l1_txmgr_drain(&v->txmgr);

@@ -1,13 +1,10 @@
 #define _POSIX_C_SOURCE 200809L
-#include <errno.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/core/hex.h"
-#include "base/host/file.h"
 #include "cli/validator/validator_internal.h"
 #include "common/exit_codes.h"
 #include "home/argument.h"
@@ -17,14 +14,34 @@
 #include "settlement/client/abi.h"
 
 #define WORD L1_ABI_WORD
+#define DATE_BYTES 32u
 #define OLD_MEMBERS_MIN 4u /* of a set that release 0.1's registry seals */
 
 /* ---- where a key stands */
 
+/* A key that only the previous registry knows is described by that. */
+static enum td_error read_unbonding(struct validator_command *v)
+{
+    const struct node_stake *own = &v->own;
+    const bool is_old =
+        own->present.state == NODE_STAKE_UNKNOWN && own->previous.state != NODE_STAKE_UNKNOWN;
+    return node_stakes_unbonding(&v->stakes, &v->unbonding,
+                                 is_old ? &own->previous.registry : &own->present.registry,
+                                 &v->key.addr);
+}
+
 enum td_error validator_read(struct validator_command *v)
 {
     enum td_error err = node_stakes_read(&v->stakes, v->l1.rpc, &v->l1.genesis.contract);
-    return err == TD_OK ? node_stakes_get(&v->stakes, &v->own, &v->key.addr) : err;
+    if (err == TD_OK)
+        err = node_stakes_get(&v->stakes, &v->own, &v->key.addr);
+    if (err == TD_OK)
+        err = read_unbonding(v);
+    if (err == TD_OK)
+        err = validator_read_payers(v);
+    if (err == TD_OK)
+        err = validator_read_pool(v, &v->pool, &v->key.addr, &v->own.owner);
+    return err == TD_OK && v->creation.is_wanted ? validator_read_creation(v) : err;
 }
 
 const char *validator_trouble(const struct validator_command *v, enum td_error err)
@@ -40,13 +57,40 @@ int validator_check(struct validator_command *v, enum td_error err)
                         : VALIDATOR_FAIL(v, NODE_EXIT_UNAVAILABLE, "%s", validator_trouble(v, err));
 }
 
+static const char *date_print(char out[DATE_BYTES], uint64_t time_s)
+{
+    struct tm parts;
+    out[0] = '\0';
+    if (gmtime_r(&(time_t){(time_t)time_s}, &parts) != NULL)
+        strftime(out, DATE_BYTES, "%Y-%m-%d %H:%M:%S UTC", &parts);
+    return out;
+}
+
+/* What follows the state: the parts of the stake that unbond while it does not leave by itself. */
+static void print_unbonding(const struct validator_command *v, char *out, size_t cap)
+{
+    char amount[NODE_AMOUNT_TEXT_BYTES], date[DATE_BYTES];
+    const struct node_unbonding *u = &v->unbonding;
+    if (!td_wei_is_zero(&u->penalty))
+        snprintf(
+            out, cap,
+            "loses %s, or more if evidence against others of its sets arrives; `tandem "
+            "validator withdraw` pays out the rest once its batches are settled, not before %s",
+            node_amount_print(amount, &u->penalty),
+            date_print(date, v->own.left_s + v->stakes.unbond_s));
+    else if (u->count > 0)
+        snprintf(out, cap,
+                 "; %s unbonds, of which `tandem validator withdraw` pays %s once a later set has "
+                 "settled a batch, not before %s",
+                 node_amount_print(amount, &u->waiting), u->count > 1 ? "the first part" : "all",
+                 date_print(date, u->since_s + v->stakes.unbond_s));
+}
+
 void validator_outlook(const struct validator_command *v, char out[VALIDATOR_TEXT_BYTES])
 {
     const struct node_stake *own = &v->own;
-    const time_t free_at = (time_t)(own->left_s + v->stakes.unbond_s);
     const char *text = "";
-    char date[32] = "";
-    struct tm parts;
+    char date[DATE_BYTES] = "";
     switch (own->state) {
     case NODE_STAKE_UNKNOWN:
         text = "not registered: tandem validator join --stake AMOUNT";
@@ -64,14 +108,15 @@ void validator_outlook(const struct validator_command *v, char out[VALIDATOR_TEX
                      "least until "
                    : "has left: `tandem validator exit` pays out once its batches are settled, "
                      "not before ";
-        if (gmtime_r(&free_at, &parts) != NULL)
-            strftime(date, sizeof date, "%Y-%m-%d %H:%M:%S UTC", &parts);
+        date_print(date, own->left_s + v->stakes.unbond_s);
         break;
     case NODE_STAKE_GONE:
         text = "has left, and the stake is paid out";
         break;
     case NODE_STAKE_SLASHED:
-        text = "slashed: the stake is lost";
+        text = !v->unbonding.has_reductions            ? "slashed: the stake is lost"
+               : td_wei_is_zero(&v->unbonding.penalty) ? "slashed: what was left is paid out"
+                                                       : "slashed: ";
         break;
     }
     if (own->previous.state == NODE_STAKE_ACTIVE && own->state != NODE_STAKE_ACTIVE)
@@ -80,6 +125,8 @@ void validator_outlook(const struct validator_command *v, char out[VALIDATOR_TEX
                  "exit` begins to unbond it");
     else
         snprintf(out, VALIDATOR_TEXT_BYTES, "%s%s", text, date);
+    const size_t len = strlen(out);
+    print_unbonding(v, out + len, VALIDATOR_TEXT_BYTES - len);
 }
 
 /* ---- calls */
@@ -104,7 +151,18 @@ static void advise_stake(char why[400], const struct validator_command *v, const
                  node_amount_print(given, &stake), unit, least);
 }
 
-static int refused(struct validator_command *v, const char *name)
+int validator_refuse_sender(struct validator_command *v)
+{
+    char account[TD_ADDR_TEXT_BYTES];
+    const bool is_pool = !td_addr_is_zero(&v->pool.address);
+    td_addr_print(account, is_pool ? &v->pool.operator : &v->own.owner);
+    return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED,
+                          "the registry refuses (Unauthorized): the stake belongs to %s%s\nName "
+                          "that account: --sender FILE, or " L1_UNSIGNED_USAGE,
+                          is_pool ? "a pool of the operator " : "", account);
+}
+
+int validator_refused(struct validator_command *v, const char *name)
 {
     char why[400], unit[NODE_AMOUNT_TEXT_BYTES], owner[TD_ADDR_TEXT_BYTES];
     struct node_allowance allowance;
@@ -129,9 +187,11 @@ static int refused(struct validator_command *v, const char *name)
         snprintf(
             why, sizeof why,
             "all places are taken\nName a validator with less stake than yours: --replace ADDRESS");
+    else if (strcmp(name, "Unauthorized") == 0 && td_addr_is_zero(&v->pool.address))
+        return validator_refuse_sender(v);
     else if (strcmp(name, "Unauthorized") == 0)
         snprintf(why, sizeof why,
-                 "the stake belongs to %s\nName that account: --sender FILE, or " L1_UNSIGNED_USAGE,
+                 "the stake belongs to the pool %s\nDeposit, redeem or end it with `tandem pool`",
                  owner);
     else
         return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED, "the registry refuses (%s)",
@@ -188,7 +248,7 @@ int validator_seal(struct validator_command *v)
     return code;
 }
 
-static int begin(struct validator_command *v)
+int validator_begin(struct validator_command *v)
 {
     int code = node_signer_key(&v->l1.prover.cli, v->l1.prover.err, &v->key);
     if (code == NODE_EXIT_OK)
@@ -196,7 +256,7 @@ static int begin(struct validator_command *v)
     return code == NODE_EXIT_OK ? validator_check(v, validator_read(v)) : code;
 }
 
-static int end(struct validator_command *v)
+int validator_end(struct validator_command *v)
 {
     char text[VALIDATOR_TEXT_BYTES], address[TD_ADDR_TEXT_BYTES];
     int code = validator_seal(v);
@@ -212,28 +272,40 @@ static int end(struct validator_command *v)
 
 /* ---- join */
 
-static int send_register(struct validator_command *v, const char **refusal, struct td_wei stake,
-                         const struct td_addr *weaker)
+int validator_sign_for(struct validator_command *v, const struct td_addr *owner,
+                       const struct td_addr *weaker)
 {
-    struct node_l1_registration r = {.owner = v->account};
-    uint8_t data[4u + 6u * WORD];
+    struct node_l1_registration r = {.owner = *owner};
     struct td_secp_signer who;
-    struct td_hash digest;
-    struct td_writer w;
+    struct td_hash digest, xy[2], signature[2];
+    if (!td_hash_is_zero(&v->registration.r))
+        return NODE_EXIT_OK;
     node_l1_registration_digest(&digest, v->l1.genesis.l1_chain_id, &v->stakes.registry, &r.owner);
-    int code = l1_sign(&v->l1, &v->l1.prover.cli, &v->stakes.registry, &r);
+    const int code = l1_sign(&v->l1, &v->l1.prover.cli, &v->stakes.registry, &r);
     if (code != NODE_EXIT_OK)
         return code;
     struct td_secp *secp = td_secp_new();
-    bool good = secp != NULL && node_l1_registration_signer(&who, secp, &digest, &r);
+    const bool good = secp != NULL && node_l1_registration_signer(&who, secp, &digest, &r);
     td_secp_free(secp);
     if (!good)
         return VALIDATOR_FAIL(v, NODE_EXIT_INTERNAL, "no memory or no randomness");
-    td_writer_init(&w, data, sizeof data);
-    struct td_hash xy[2], signature[2];
     memcpy(xy, who.xy, sizeof xy);
     memcpy(signature, r.sig.b, sizeof signature);
-    abi_registry_register(&w, r.owner, xy[0], xy[1], signature[0], signature[1], *weaker);
+    v->registration = (struct abi_registration){xy[0], xy[1], signature[0], signature[1], *weaker};
+    return NODE_EXIT_OK;
+}
+
+static int send_register(struct validator_command *v, const char **refusal, struct td_wei stake,
+                         const struct td_addr *weaker)
+{
+    const struct abi_registration *r = &v->registration;
+    uint8_t data[4u + 6u * WORD];
+    struct td_writer w;
+    const int code = validator_sign_for(v, &v->account, weaker);
+    if (code != NODE_EXIT_OK)
+        return code;
+    td_writer_init(&w, data, sizeof data);
+    abi_registry_register(&w, v->account, r->x, r->y, r->r, r->vs, r->weaker);
     const struct l1_call call = call_of(v, &w, stake);
     return validator_send(v, refusal, "register", &call);
 }
@@ -283,7 +355,7 @@ static int check_owner(struct validator_command *v)
 }
 
 /* Points v->stakes and v->own at --registry.  Stake goes only to a contract that is known. */
-static int use_successor(struct validator_command *v, bool *waiting)
+static int use_successor(struct validator_command *v)
 {
     const struct node_l1_at at = {v->l1.rpc, v->stakes.at};
     struct td_addr registry, previous = {{0}};
@@ -291,121 +363,115 @@ static int use_successor(struct validator_command *v, bool *waiting)
                                       v->l1.registry, &registry);
     if (code != NODE_EXIT_OK || td_addr_eq(&registry, &v->stakes.registry))
         return code;
-    enum td_error err = node_l1_is_successor(&at, &v->stakes.chain, &registry, waiting);
-    if (err == TD_OK && *waiting)
+    enum td_error err = node_l1_is_successor(&at, &v->stakes.chain, &registry, &v->is_successor);
+    if (err == TD_OK && v->is_successor)
         err = node_l1_view(&at, &registry, abi_registry_previous(&previous));
     if (err == TD_OK && !td_addr_eq(&previous, &v->stakes.registry))
         return VALIDATOR_FAIL(
             v, NODE_EXIT_CHECK_FAILED,
             "--registry is no successor of this chain's registry from `tandem gov new-registry`");
     v->stakes.registry = registry;
-    return validator_check(
-        v, err == TD_OK ? node_stakes_get_in(&v->stakes, &v->own, &registry, &v->key.addr) : err);
+    if (err == TD_OK)
+        err = node_stakes_get_in(&v->stakes, &v->own, &registry, &v->key.addr);
+    if (err == TD_OK)
+        err = node_stakes_unbonding(&v->stakes, &v->unbonding, &registry, &v->key.addr);
+    return validator_check(v, err);
 }
 
-/* The registry takes `stake` any number of times, and L1 does not show what waits in a Safe.  So
- * the file at `path` holds the total that the last written call leads to. */
-static int check_none_waits(struct validator_command *v, const char *path)
+static int add_stake(struct validator_command *v, const char **refusal, struct td_wei more)
 {
-    char shown[NODE_AMOUNT_TEXT_BYTES];
-    struct td_wei total;
-    size_t len;
-    if (td_file_is_missing(path) || (v->again && unlink(path) == 0))
-        return NODE_EXIT_OK;
-    char *text = (char *)td_file_read(path, NODE_AMOUNT_TEXT_BYTES, &len);
-    const bool good = text != NULL && node_amount_parse(&total, text) == NULL;
-    free(text);
-    if (!good)
-        return VALIDATOR_FAIL(v, NODE_EXIT_CORRUPT, "%s cannot be read", path);
-    if (td_wei_cmp(&v->own.amount, &total) >= 0)
-        return NODE_EXIT_OK;
-    return VALIDATOR_FAIL(
-        v, NODE_EXIT_CHECK_FAILED,
-        "an earlier run has written a call that raises the stake to %s, and L1 "
-        "does not have it yet\nWait for it; if it will never be sent, add --again",
-        node_amount_print(shown, &total));
+    uint8_t data[4u + WORD];
+    struct td_writer w;
+    td_writer_init(&w, data, sizeof data);
+    abi_registry_stake(&w, v->key.addr);
+    const struct l1_call call = call_of(v, &w, more);
+    return validator_change_stake(v, refusal, "stake", &call, more);
 }
 
-static int add_stake(struct validator_command *v, const char **refusal, struct td_wei total,
-                     struct td_wei more)
+static const struct td_wei *paid_so_far(const struct validator_command *v)
 {
-    const struct node_cli *cli = &v->l1.prover.cli;
-    char key[TD_ADDR_TEXT_BYTES], registry[TD_ADDR_TEXT_BYTES], name[128], path[NODE_PATH_BYTES];
-    char text[NODE_AMOUNT_TEXT_BYTES];
-    td_addr_print(key, &v->key.addr);
-    td_addr_print(registry, &v->own.present.registry);
-    snprintf(name, sizeof name, "l1/%s-%s.unsigned", key, registry);
-    node_cli_home_path(path, cli, "l1");
-    int code = node_home_folder(cli, v->l1.prover.err, path, NULL);
-    node_cli_home_path(path, cli, name);
-    if (code == NODE_EXIT_OK)
-        code = check_none_waits(v, path);
-    if (code == NODE_EXIT_OK)
-        code = send_own(v, refusal, &v->own.present.registry, "stake", abi_registry_stake, more);
-    const struct td_bytes content = td_bytes_of_text(node_amount_print(text, &total));
-    if (code == VALIDATOR_NOTED && td_file_replace(path, 0600, &content, 1) != 0)
-        return VALIDATOR_FAIL(v, NODE_EXIT_IO, "cannot write %s: %s", path, strerror(errno));
-    return code;
+    return v->creation.is_wanted               ? &v->creation.own
+           : v->own.state == NODE_STAKE_ACTIVE ? &v->own.amount
+                                               : &v->own.present.amount;
+}
+
+struct td_wei validator_lacks(const struct validator_command *v, struct td_wei total)
+{
+    struct td_wei more;
+    return td_wei_sub(&more, &total, paid_so_far(v)) == TD_OK ? more : td_wei_of_u64(0);
 }
 
 /* Whether a key that has left may return is for the registry to say. */
 int validator_raise_stake(struct validator_command *v, const char **refusal, struct td_wei total,
                           const struct td_addr *weaker)
 {
+    char text[NODE_AMOUNT_TEXT_BYTES];
     const bool active = v->own.state == NODE_STAKE_ACTIVE;
-    struct td_wei more;
+    const struct td_wei more = validator_lacks(v, total);
     *refusal = NULL;
-    if (td_wei_sub(&more, &total, active ? &v->own.amount : &v->own.present.amount) != TD_OK) {
-        char text[NODE_AMOUNT_TEXT_BYTES];
-        more = td_wei_of_u64(0);
-        if (active)
-            node_cli_warn(&v->l1.prover.cli, v->l1.prover.err,
-                          "nothing is sent: the stake is %s already, and the amount is its total",
-                          node_amount_print(text, &v->own.amount));
-    }
+    if (active && !v->is_trial && td_wei_cmp(&total, paid_so_far(v)) < 0)
+        node_cli_warn(&v->l1.prover.cli, v->l1.prover.err,
+                      "nothing is sent: the stake is %s already, and the amount is its total",
+                      node_amount_print(text, paid_so_far(v)));
     if (active && td_wei_is_zero(&more))
         return NODE_EXIT_OK;
     const int code = validator_check_funds(v, &more);
     if (code != NODE_EXIT_OK)
         return code;
+    if (v->creation.is_wanted)
+        return validator_pay_pool(v, refusal, more, weaker);
     /* The registry takes a gift from anybody, which then belongs to the owner. */
     if (active && !td_addr_eq(&v->own.owner, &v->account)) {
         *refusal = "Unauthorized";
         return NODE_EXIT_OK;
     }
-    return active ? add_stake(v, refusal, total, more) : send_register(v, refusal, more, weaker);
+    return active ? add_stake(v, refusal, more) : send_register(v, refusal, more, weaker);
+}
+
+static int prepare_join(struct validator_command *v, struct td_wei *stake, struct td_addr *weaker)
+{
+    const struct node_cli *cli = &v->l1.prover.cli;
+    int code = node_cli_amount(cli, v->l1.prover.err, "--stake", v->stake, stake);
+    if (code == NODE_EXIT_OK && td_wei_is_zero(stake))
+        return VALIDATOR_FAIL(v, NODE_EXIT_USAGE,
+                              "--stake is zero; name an amount such as 32ether");
+    if (code == NODE_EXIT_OK && v->replace != NULL)
+        code = node_cli_address(cli, v->l1.prover.err, "--replace", v->replace, weaker);
+    if (code == NODE_EXIT_OK)
+        code = check_home(v);
+    if (code == NODE_EXIT_OK)
+        code = validator_begin(v);
+    if (code == NODE_EXIT_OK)
+        code = check_owner(v);
+    if (code == NODE_EXIT_OK && v->l1.registry != NULL)
+        code = use_successor(v);
+    if (code == NODE_EXIT_OK && v->creation.is_wanted)
+        code = validator_check_creation(v, *stake);
+    return code == NODE_EXIT_OK ? validator_find_unnamed(v) : code;
 }
 
 int validator_join(struct validator_command *v)
 {
     struct td_wei stake;
     struct td_addr weaker = {{0}};
-    bool waiting = false;
     const char *refusal = NULL;
-    const struct node_cli *cli = &v->l1.prover.cli;
-    int code = node_cli_amount(cli, v->l1.prover.err, "--stake", v->stake, &stake);
-    if (code == NODE_EXIT_OK && td_wei_is_zero(&stake))
-        return VALIDATOR_FAIL(v, NODE_EXIT_USAGE,
-                              "--stake is zero; name an amount such as 32ether");
-    if (code == NODE_EXIT_OK && v->replace != NULL)
-        code = node_cli_address(cli, v->l1.prover.err, "--replace", v->replace, &weaker);
+    int code = prepare_join(v, &stake, &weaker);
     if (code == NODE_EXIT_OK)
-        code = check_home(v);
-    if (code == NODE_EXIT_OK)
-        code = begin(v);
-    if (code == NODE_EXIT_OK)
-        code = check_owner(v);
-    if (code == NODE_EXIT_OK && v->l1.registry != NULL)
-        code = use_successor(v, &waiting);
-    if (code == NODE_EXIT_OK && v->l1.registry == NULL && !v->at_once)
+        code = validator_check_fit(v, &refusal, stake, &weaker);
+    if (code == NODE_EXIT_OK && refusal == NULL && v->l1.registry == NULL && !v->at_once)
         code = validator_await_envelope_key(v, stake, &weaker);
-    if (code == NODE_EXIT_OK)
+    if (code == NODE_EXIT_OK && refusal == NULL) {
+        validator_print_plan(v, stake, NULL);
         code = validator_raise_stake(v, &refusal, stake, &weaker);
+    }
     if (code == NODE_EXIT_OK && refusal != NULL)
-        return refused(v, refusal);
-    if (code == NODE_EXIT_OK && waiting)
+        return validator_refused(v, refusal);
+    /* A refusal means that the sender is not the owner, who has then had nothing to pay. */
+    if ((code == NODE_EXIT_OK || code == VALIDATOR_NOTED) && !td_addr_is_zero(&v->unnamed))
+        code = validator_send_name(v, &refusal, &v->unnamed);
+    if (code == NODE_EXIT_OK && v->is_successor)
         fputs("the stake counts once the timelock has replaced the registry\n", v->l1.prover.out);
-    return code == NODE_EXIT_OK && !waiting ? end(v) : code;
+    return code == NODE_EXIT_OK && !v->is_successor ? validator_end(v) : code;
 }
 
 /* ---- exit */
@@ -425,16 +491,27 @@ static int withdraw(struct validator_command *v, const char **refusal,
 }
 
 /* The next step for the stake in one registry. */
-static int leave(struct validator_command *v, const struct node_stake_part *part)
+static int leave(struct validator_command *v, const struct node_stake_part *part, bool unstakes)
 {
     const char *refusal = NULL;
-    int code = NODE_EXIT_OK;
+    struct node_unbonding u;
+    if (part->state == NODE_STAKE_UNKNOWN)
+        return NODE_EXIT_OK;
+    int code =
+        validator_check(v, node_stakes_unbonding(&v->stakes, &u, &part->registry, &v->key.addr));
+    if (code != NODE_EXIT_OK)
+        return code;
+    const bool has_left = part->state == NODE_STAKE_LEAVING ||
+                          (part->state == NODE_STAKE_SLASHED && u.has_reductions);
     /* A carried member leaves by unstaking in the previous registry. */
-    if (part->state == NODE_STAKE_ACTIVE && !(v->own.carried && part == &v->own.present))
+    if (unstakes && part->state == NODE_STAKE_ACTIVE &&
+        !(v->own.carried && part == &v->own.present))
         code = send_own(v, &refusal, &part->registry, "unstake", abi_registry_unstake,
                         td_wei_of_u64(0));
-    else if (part->state == NODE_STAKE_LEAVING && !td_wei_is_zero(&part->amount))
+    else if (u.count > 0 || (has_left && !td_wei_is_zero(&part->amount)))
         code = withdraw(v, &refusal, part);
+    else if (!unstakes && part == &v->own.present)
+        fputs("withdraw: nothing is unbonding\n", v->l1.prover.out);
     if (refusal != NULL && strcmp(refusal, "Carried") == 0) {
         char address[TD_ADDR_TEXT_BYTES];
         td_addr_print(address, &part->registry);
@@ -442,14 +519,14 @@ static int leave(struct validator_command *v, const struct node_stake_part *part
         return code;
     }
     if (refusal != NULL && strcmp(refusal, "Locked") != 0)
-        return refused(v, refusal);
+        return validator_refused(v, refusal);
     if (refusal != NULL)
         fputs("withdraw: not now (Locked)\n", v->l1.prover.out);
     return code;
 }
 
 /* A replaced registry, with what it has carried; or a successor that never took over. */
-static int leave_other(struct validator_command *v)
+static int leave_other(struct validator_command *v, bool unstakes)
 {
     struct td_addr registry;
     int code = node_cli_address(&v->l1.prover.cli, v->l1.prover.err, "--registry", v->l1.registry,
@@ -464,28 +541,39 @@ static int leave_other(struct validator_command *v)
     if (code == NODE_EXIT_OK && td_wei_is_zero(&v->own.amount))
         fputs("no stake is left there\n", v->l1.prover.out);
     if (code == NODE_EXIT_OK && v->own.carried)
-        code = leave(v, &v->own.previous);
-    return code == NODE_EXIT_OK ? leave(v, &v->own.present) : code;
+        code = leave(v, &v->own.previous, unstakes);
+    return code == NODE_EXIT_OK ? leave(v, &v->own.present, unstakes) : code;
 }
 
-int validator_exit(struct validator_command *v)
+static int take_out(struct validator_command *v, bool unstakes)
 {
     struct node_allowance allowance;
-    int code = begin(v);
+    int code = validator_begin(v);
     if (code != NODE_EXIT_OK || v->l1.registry != NULL)
-        return code == NODE_EXIT_OK ? leave_other(v) : code;
+        return code == NODE_EXIT_OK ? leave_other(v, unstakes) : code;
     if (v->own.state == NODE_STAKE_UNKNOWN && v->own.previous.state == NODE_STAKE_UNKNOWN)
         return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED, "the key in %s is not registered",
                               v->key.path);
     /* That registry would allow it, and then seal no set: the key would have to sign on. */
-    if (v->own.state == NODE_STAKE_ACTIVE && v->stakes.active_count <= OLD_MEMBERS_MIN &&
+    if (unstakes && v->own.state == NODE_STAKE_ACTIVE &&
+        v->stakes.active_count <= OLD_MEMBERS_MIN &&
         node_stakes_allowance(&v->stakes, &allowance) == TD_E_NOTFOUND)
         return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED,
                               "a set of release 0.1 needs %u validators, and fewer would be left\n"
                               "Have another one join first, or wait for `tandem l1 upgrade`",
                               OLD_MEMBERS_MIN);
-    code = leave(v, &v->own.previous);
+    code = leave(v, &v->own.previous, unstakes);
     if (code == NODE_EXIT_OK)
-        code = leave(v, &v->own.present);
-    return code == NODE_EXIT_OK ? end(v) : code;
+        code = leave(v, &v->own.present, unstakes);
+    return code == NODE_EXIT_OK ? validator_end(v) : code;
+}
+
+int validator_exit(struct validator_command *v)
+{
+    return take_out(v, true);
+}
+
+int validator_withdraw(struct validator_command *v)
+{
+    return take_out(v, false);
 }

@@ -147,11 +147,24 @@ static bool is_small(const struct validator_command *v, struct td_wei total)
     return is_active(v) || fits(v, total, room_now(v, UINT64_MAX));
 }
 
+/* An admission without a weight takes any first payment, and then bounds the key by a third of the
+ * others.  Only a key that needs no allowance can want more than that. */
+static enum td_error read_is_bound(const struct validator_command *v, struct td_wei total,
+                                   bool *out)
+{
+    struct td_wei appointed = {}, third;
+    const enum td_error err = node_l1_view(&VALIDATOR_AT(v), &v->stakes.registry,
+                                           abi_registry_appointed(v->key.addr, &appointed));
+    *out = err == TD_OK && l1_abi_u64(appointed) == UINT64_MAX &&
+           td_wei_mul_u64(&third, &v->stakes.unit, v->stakes.active_weight / 3u, 0) == TD_OK &&
+           !fits(v, total, third);
+    return err == TD_E_NOTFOUND ? TD_OK : err;
+}
+
 static int step(struct validator_command *v, struct node_ask *node, struct td_wei total,
                 const struct td_addr *weaker)
 {
     struct key_status now;
-    struct td_wei rest;
     if (is_active(v) && td_wei_cmp(&total, &v->own.amount) <= 0)
         return NODE_EXIT_OK;
     if (!poll_status(node, &now))
@@ -169,14 +182,14 @@ static int step(struct validator_command *v, struct node_ask *node, struct td_we
     const struct td_wei most = room_now(v, UINT64_MAX);
     if (td_wei_is_zero(&most))
         return in_one_step(v, "one unit of stake is over a tenth of the set");
-    const int code = td_wei_sub(&rest, &total, &v->own.amount) == TD_OK
-                         ? validator_check_funds(v, &rest)
-                         : NODE_EXIT_OK;
-    if (code != NODE_EXIT_OK)
-        return code;
-    fputs("joining in two steps, which keeps encryption on: the rest of the stake follows when the "
-          "node has\nregistered its envelope key, in two or three epochs.  If this is interrupted, "
-          "run it again\n",
+    bool is_bound;
+    const int code = validator_check(v, read_is_bound(v, total, &is_bound));
+    if (code != NODE_EXIT_OK || is_bound)
+        return is_bound ? in_one_step(v, "its admission would not let the stake grow so far")
+                        : code;
+    const struct td_wei first = room_now(v, now.keyed_stake);
+    validator_print_plan(v, total, td_wei_is_zero(&first) ? &most : &first);
+    fputs("joining in two steps keeps encryption on.  If this is interrupted, run it again\n",
           v->l1.prover.out);
     return await_key(v, node, now, total, weaker);
 }

@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 """A cold owner's calls, the list of validators and their report. Usage: operators.py TANDEM"""
 import collections
+import csv
 import json
 import signal
 import sqlite3
 import sys
 import time
 import unittest
+from decimal import Decimal
 
 from tests.lib.commands import Account
 from tests.lib.counted import run_counted
@@ -139,6 +141,11 @@ class ColdOwner(OnNetwork):
         self.assertEqual((report["owner"].lower(), int(report["uncollected"])),
                          (owner.address.lower(), yesterday + today))
         self.assertEqual(self.report(member)["days"][-1]["earned"], str(today))
+        rows = list(csv.DictReader(self.tandem("validator", "report", "--csv", member).stdout.splitlines()))
+        self.assertEqual([(row["date"], int(row["turns"]) > 0, Decimal(row["earned"]) * 10**18) for row in rows[-2:]],
+                         [(day["date"], day["turns"] > 0, int(day["earned"])) for day in report["days"][-2:]])
+        members = self.tandem("validator", "list", "--json").json()
+        self.assertGreater(sum(row["commitTurns"] for row in members), 0)
         sink = "0x" + "77" * 20
         self.assertGreater(self.carry_out(owner, "rewards", "claim", "--to", sink), 1)
         self.assertEqual(net.l1.balance(sink), yesterday + today)
