@@ -28,6 +28,7 @@ nav:
                  operate/services.md, operate/kubernetes.md, operate/join.md, operate/follow.md]
       - Keep it running: [operate/watch.md, operate/dashboard.md, operate/move.md, operate/pruning.md,
                           operate/large-state.md, operate/upgrade.md, operate/troubleshooting.md]
+  - Delegate: use/delegate.md
   - Local network: [start/local-network.md, start/tutorial.md, start/local-l1.md]
   - Inject faults: [use/simulator.md, use/swarm.md, reference/scenarios.md]
   - Build a dapp:

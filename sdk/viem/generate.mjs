@@ -22,7 +22,10 @@ const CONTRACTS = {
   lockbox: "Lockbox",
   messageHub: "MessageHub",
   mirror: "Mirror",
+  pool: "Pool",
+  pools: "Pools",
   registry: "Registry",
+  rewards: "Rewards",
   systemBridge: "L2System",
   testToken: "TestToken",
   twin: "Twin",
@@ -46,6 +49,9 @@ const SOURCES = {
   Bridge: ["bridge/Bridge"],
   L2Bridge: ["bridge/L2Bridge"],
   Chain: ["chain/Chain", "chain/ChainExtension", "chain/Inbox"],
+  Registry: ["chain/Registry"],
+  Pool: ["stake/Pool"],
+  Pools: ["stake/Pools"],
 };
 const isPayable = (contract, name) =>
   contract === "L2System" ||

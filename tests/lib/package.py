@@ -15,7 +15,8 @@ PACKAGE = ROOT / "sdk/viem"
 COMPILED = {"advance": ["Advance"], "lockbox": ["Lockbox"], "mirror": ["Mirror"],
             "bridge": ["Bridge"], "chain": ["Chain", "ChainExtension", "IChain"], "council": ["Council"],
             "gateway": ["Gateway"], "genesisFiles": ["GenesisFiles"], "l2Bridge": ["L2Bridge"],
-            "messageHub": ["MessageHub"], "testToken": ["TestToken"]}
+            "messageHub": ["MessageHub"], "pool": ["Pool"], "pools": ["Pools"], "rewards": ["Rewards"],
+            "testToken": ["TestToken"]}
 
 
 def shape(item: dict[str, Any]) -> list[Any]:
@@ -68,5 +69,6 @@ class Project:
     def bytecode(self, name: str) -> str:
         return json.loads((self.folder / f"out/{name}.sol/{name}.json").read_text())["bytecode"]["object"]
 
-    def start(self, script: str, logs: pathlib.Path, **variables: Any) -> Process:
-        return Process("node", f"src/{script}", env=variables, cwd=self.folder, log=logs / f"{script}.log")
+    def start(self, script: str, logs: pathlib.Path, *words: str, **variables: Any) -> Process:
+        return Process("node", f"src/{script}", *words, env=variables, cwd=self.folder,
+                       log=logs / f"{'-'.join([script, *words])}.log")

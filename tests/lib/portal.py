@@ -137,6 +137,17 @@ class Portal(Browser):
         self.click("#wallets button" if button == "show" else f"#{button}")
         self.finishes("header" if button == "show" else "#form", outcome)
 
+    def delegate(self, pool: str, ether: str) -> None:
+        """From any tab, with a wallet that is connected. Returns once L1 has the deposit."""
+        self.go("delegate")
+        self.awaits("#pool")
+        self.enter("#pool", pool)
+        self.awaits("#position")
+        self.click("#accepted")
+        self.fill("amount", ether)
+        self.click("#send")
+        self.finishes("#form", "You have delegated")
+
     def steps(self, row: str) -> dict[str, list[Any]]:
         """By label, the link, the words before the date, and the date in seconds, of the item with that text."""
         self.read(".item")

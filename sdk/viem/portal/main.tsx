@@ -4,6 +4,7 @@ import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { Activity } from "./activity.js";
 import { applyColors } from "./brand.js";
 import { BridgeForm, VERBS } from "./bridge.js";
+import { Delegation } from "./delegate.js";
 import { useHistory } from "./history.js";
 import { moveOn, once, useLoaded } from "./hooks.js";
 import { MirrorForm } from "./mirror.js";
@@ -15,7 +16,7 @@ import { useUnanswered } from "./unanswered.js";
 import { VolitionForm } from "./volition.js";
 import { WalletMenu } from "./wallet.js";
 
-const TABS = { ...VERBS, mirror: "Wrap", volition: "Off chain" };
+const TABS = { ...VERBS, mirror: "Wrap", volition: "Off chain", delegate: "Delegate" };
 
 function Main({ session }: { session: Session }): JSX.Element {
   const { site, client } = session,
@@ -34,9 +35,10 @@ function Main({ session }: { session: Session }): JSX.Element {
     transfer: site.hasBridge && site.destinations.length,
     mirror: site.hasBridge,
     volition,
+    delegate: site.hasBridge,
   };
   const tabs = (Object.keys(TABS) as (keyof typeof TABS)[]).filter((name) => offered[name]);
-  const [wanted, token] = hash.slice(1).split("/"),
+  const [wanted, preset] = hash.slice(1).split("/"),
     tab = tabs.find((name) => name === wanted) ?? tabs[0];
   return (
     <main>
@@ -63,17 +65,21 @@ function Main({ session }: { session: Session }): JSX.Element {
         ))}
         {tab === "volition" ? (
           volition && <VolitionForm session={session} volition={volition} />
+        ) : tab === "delegate" ? (
+          <Delegation session={session} pool={preset} />
         ) : tab === "mirror" ? (
           <MirrorForm session={session} history={history} mode={mode} />
         ) : (
           tab && (
-            <BridgeForm key={tab + token} type={tab} preset={token} session={session} history={history} mode={mode} />
+            <BridgeForm key={tab + preset} type={tab} preset={preset} session={session} history={history} mode={mode} />
           )
         )}
       </section>
       <div class="stack">
         <Network session={session} history={history} mode={mode.value} />
-        {site.hasBridge && <Activity session={session} history={history} standstill={mode.value?.standstill} />}
+        {site.hasBridge && tab !== "delegate" && (
+          <Activity session={session} history={history} standstill={mode.value?.standstill} />
+        )}
       </div>
     </main>
   );

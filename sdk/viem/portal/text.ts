@@ -11,6 +11,16 @@ export function formatAmount(amount: bigint, { decimals, symbol }: TokenMetadata
   return `${whole.replace(/\B(?=(\d{3})+$)/g, "\u202f")}${shown && "." + shown} ${symbol}`;
 }
 
+export const ETHER = { name: "Ether", symbol: "ETH", decimals: 18 };
+export const formatEther = (wei: bigint): string => formatAmount(wei, ETHER);
+
+/** In percent, rounded up to two decimals. */
+export const formatShare = (part: bigint, whole: bigint): string =>
+  `${Number((part * 10_000n + whole - 1n) / whole) / 100}\u00a0%`;
+
+export const formatDate = (seconds: number): string =>
+  new Date(1000 * seconds).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" });
+
 /** Of ether, rounded up to two digits, and in gwei where nobody could count the zeros. */
 export function formatEstimate(amount: bigint, ether: TokenMetadata): string {
   const step = 10n ** BigInt(Math.max(0, String(amount).length - 2)),

@@ -5,6 +5,7 @@ import { type Address, isAddressEqual } from "viem";
 import type { History, Item } from "./history.js";
 import { useLoaded } from "./hooks.js";
 import type { Session } from "./settings.js";
+import { storedList } from "./storage.js";
 
 /** `block` is the first that may have the transaction, on its chain, and `batch` the first that may have a message. */
 type Question = { type: Item["type"]; to: Address; block: number; batch: number; timeMs: number };
@@ -17,15 +18,8 @@ const ownTimes = new Set<number>();
 
 const nameOf = ({ site, user }: Session) => `tandem asked ${site.chain.id} ${user?.address}`;
 
-function questionsOf(session: Session, change?: (questions: Question[]) => Question[]): Question[] {
-  try {
-    const stored = JSON.parse(localStorage.getItem(nameOf(session)) ?? "[]") as Question[];
-    if (change) localStorage.setItem(nameOf(session), JSON.stringify(change(stored).slice(-QUESTIONS_MAX)));
-    return stored;
-  } catch {
-    return []; // the browser refuses storage
-  }
-}
+const questionsOf = (session: Session, change?: (questions: Question[]) => Question[]) =>
+  storedList(nameOf(session), QUESTIONS_MAX, change);
 
 const forget = (session: Session, timeMs: number) =>
   void questionsOf(session, (questions) => questions.filter((one) => one.timeMs !== timeMs));

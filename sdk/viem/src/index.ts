@@ -4,6 +4,7 @@ export * from "./chains.js";
 export * from "./client.js";
 export * from "./wallet.js";
 export { type BridgeClient, type ChainClient, type Contracts, SYSTEM_BRIDGE } from "./contracts.js";
+export type { PoolClaimOptions } from "./delegation.js";
 export type { DepositList, ListDepositsParameters } from "./deposits.js";
 export type { EnvelopeKeys, EnvelopeOptions } from "./encrypted.js";
 export { AlreadySentError, NotInBlockError, PartlyDoneError, RiskError, TandemError } from "./errors.js";
@@ -17,6 +18,8 @@ export type { BatchStage, ListParameters, MessageId, MessageProof, Progress } fr
 export type { Mirror, MirrorOrigin, WrapParameters } from "./mirrors.js";
 export { type Offer, type OffersParameters, bestOffer } from "./offers.js";
 export type { FastOptions, Order, OrderStage, OrderStatus, RepaymentOptions } from "./orders.js";
+export type { PoolPay } from "./pool-pay.js";
+export type { Pool, PoolId, PoolPosition } from "./pools.js";
 export type { InboxEntry, RequestId, RequestStage, RequestStatus } from "./requests.js";
 export { type ChainMode, formatDuration } from "./risks.js";
 export type { TandemRpcSchema } from "./rpc.js";

@@ -40,7 +40,15 @@ export type StepName =
   | "export"
   | "wrap"
   | "unwrap"
-  | "encrypted transaction";
+  | "encrypted transaction"
+  | "delegation"
+  | "take-back"
+  | "redemption"
+  | "admission"
+  | "push"
+  | "collection"
+  | "payment to the pool"
+  | "reduction";
 /**
  * Reported before a transaction is signed, then with `hash`, and again if the wallet replaces it. A local account's
  * hash comes before a node sees the transaction, and a wallet's once it is sent.
@@ -195,6 +203,7 @@ export async function sendNow(
     ? inTurn(client, "nonce", account.address, sendAndFollow)
     : sendAndFollow());
   remember(client, receipt.transactionHash);
+  remember(client, "block", receipt.blockNumber);
   if ((cancelled || receipt.status !== "success") && !isTrusted(client)) {
     throw new TandemError(
       `A remote node says that the ${name} ${hash} has not succeeded. Look it up at a node that you trust.`,
