@@ -64,6 +64,28 @@ static struct node_proof_lag lag_of(const json_t *from)
     return lag;
 }
 
+static bool amount(struct td_wei *out, const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    return text != NULL && td_wei_parse(out, text, strlen(text)) == TD_OK;
+}
+
+static struct node_money money_of(const json_t *from)
+{
+    const char *why = json_string_value(json_object_get(from, "notRefunded"));
+    struct node_money m = {};
+    m.has_earned = amount(&m.earned, from, "earned");
+    m.has_refunds = amount(&m.uncovered, from, "uncovered") && amount(&m.credit, from, "credit");
+    snprintf(m.not_refunded, sizeof m.not_refunded, "%s", why == NULL ? "" : why);
+    return m;
+}
+
+static struct node_quota quota_of(const json_t *pair)
+{
+    return (struct node_quota){.day = (uint64_t)json_integer_value(json_array_get(pair, 0)),
+                               .used = (uint64_t)json_integer_value(json_array_get(pair, 1))};
+}
+
 void node_settling_spend(struct node_settling *s, uint64_t day, uint64_t gwei)
 {
     if (s->spent_count == 0 || day > s->spent[s->spent_count - 1u].day) {
@@ -97,9 +119,9 @@ enum td_error node_settling_decode(struct node_settling *out, const json_t *root
     (void)number(&out->sure_block, blocks, "sure");
     (void)number(&out->time_ms, root, "timeMs");
     (void)number(&out->day_units, root, "dayUnits");
-    const json_t *urgent = json_object_get(root, "urgentProofs");
-    out->urgent_proofs.day = (uint64_t)json_integer_value(json_array_get(urgent, 0));
-    out->urgent_proofs.used = (uint64_t)json_integer_value(json_array_get(urgent, 1));
+    out->urgent_proofs = quota_of(json_object_get(root, "urgentProofs"));
+    out->pool_gas = quota_of(json_object_get(root, "poolGas"));
+    out->money = money_of(json_object_get(root, "money"));
     const json_t *spent = json_object_get(root, "spent"), *pair;
     for (size_t i = 0; (pair = json_array_get(spent, i)) != NULL; i++)
         node_settling_spend(out, (uint64_t)json_integer_value(json_array_get(pair, 0)),

@@ -17,6 +17,8 @@
  *      "lag":{"l1Time":…,"provenAt":…,"batch":1,"endedAt":…,"lateAfter":…,"committed":true,
  *             "dueAt":…,"reason":"message","budget":false,"turn":"0x…"},    chain/batch/lag.h
  *      "urgentProofs":[20822,3],                                  a day, and how many it has had
+ *      "poolGas":[20822,300000],                                   the same of a pool's routine
+ * calls "money":{"earned":"123","uncovered":"45","credit":"6","notRefunded":""},    wei, or null
  *      "waits":"text for people, or empty"}                                                    */
 #pragma once
 
@@ -28,6 +30,7 @@
 #include "base/core/error.h"
 #include "base/core/types.h"
 #include "chain/batch/lag.h"
+#include "chain/batch/money.h"
 
 #define NODE_SETTLING_FILE "status.json"
 /* Beside it: who makes this file asks `tandem settle` to stop waiting, which removes it. */
@@ -69,7 +72,8 @@ struct node_settling {
     char unprovable[240];
     bool mock_proofs; /* L1's verifier is that of l1/calls/mock.h */
     struct node_proof_lag lag;
-    struct node_quota urgent_proofs;
+    struct node_quota urgent_proofs, pool_gas;
+    struct node_money money;
     uint32_t spent_count;
     struct {
         uint64_t day, gwei;

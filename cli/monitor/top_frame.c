@@ -9,6 +9,7 @@
 #include <unistr.h>
 #include <uniwidth.h>
 
+#include "base/core/hex.h"
 #include "chain/batch/settling.h"
 #include "common/config/typed.h"
 
@@ -138,6 +139,25 @@ static enum paint paint_of(const char *health)
     return strcmp(health, "affected") == 0 ? YELLOW : RED;
 }
 
+static const char *amount(char out[NODE_AMOUNT_TEXT_BYTES], const json_t *object, const char *name)
+{
+    const char *digits = text(object, name);
+    struct td_wei wei;
+    return td_wei_parse(&wei, digits, strlen(digits)) == TD_OK ? node_amount_print(out, &wei) : "?";
+}
+
+static void refunds(struct frame *f, const json_t *r)
+{
+    char a[NODE_AMOUNT_TEXT_BYTES], b[NODE_AMOUNT_TEXT_BYTES];
+    if (has(r, "problem")) {
+        line(f, YELLOW, "commits are not refunded:");
+        line(f, YELLOW, "  %s", text(r, "problem"));
+    } else if (json_is_object(r)) {
+        line(f, PLAIN, "refunds %s to claim, %s not covered yet", amount(a, r, "credit"),
+             amount(b, r, "uncovered"));
+    }
+}
+
 /* In blocks, as the dashboard and `tandem testnet up` say it. */
 static void settlement(struct frame *f, const json_t *s)
 {
@@ -156,6 +176,7 @@ static void settlement(struct frame *f, const json_t *s)
         line(f, YELLOW, NODE_MOCK_PROOFS_TEXT);
     if (json_is_object(proving))
         line(f, PLAIN, "proving %s", text(proving, "stage"));
+    refunds(f, json_object_get(l1, "refunds"));
 }
 
 static void backlog(struct frame *f, const json_t *s)

@@ -21,6 +21,7 @@
 
 /* Gas of whole transactions on a local network at Osaka's prices, rounded. */
 #define COMMIT_GAS 150000.0
+#define FORWARDER_GAS 15000.0 /* at most, for a commit's refund */
 #define SIGNATURE_GAS 5300.0
 #define BLOB_OPENING_GAS 70000.0
 #define EPOCH_GAS 112000.0
@@ -84,7 +85,8 @@ static double batch_gas(const struct node_genesis *g, const struct node_l1_terms
 {
     const uint32_t assumed = g->profile == NODE_PROFILE_SINGLE ? 1u : 4u;
     const uint32_t signers = 2u * (g->set.count > 0 ? g->set.count : assumed) / 3u + 1u;
-    return COMMIT_GAS + slot_surcharge(t) + SIGNATURE_GAS * signers + FINALIZE_BATCH_GAS;
+    return COMMIT_GAS + FORWARDER_GAS + slot_surcharge(t) + SIGNATURE_GAS * signers +
+           FINALIZE_BATCH_GAS;
 }
 
 /* Adds so many chunks of this size, as blobs or as calldata, whichever is cheaper. */

@@ -121,6 +121,10 @@
     X(wrap_fallbacks_total, counter)                                                               \
     X(l1_budget_overruns_total, counter)                                                           \
     X(l1_budget_until_seconds, gauge)                                                              \
+    X(earned_ether, gauge)                                                                         \
+    X(refund_uncovered_ether, gauge)                                                               \
+    X(refund_credit_ether, gauge)                                                                  \
+    X(commits_not_refunded, gauge)                                                                 \
     X(proof_delay_seconds, gauge)                                                                  \
     X(prover_queue_blocks, gauge)                                                                  \
     X(l1_batch_lag, gauge)                                                                         \

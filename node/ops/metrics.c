@@ -347,6 +347,19 @@ static void l1_requests(struct node_ops_text *t, const struct node_ops_view *v)
         requests_of(t, "settle", v->l1->endpoints[i].name, v->l1->endpoints[i].requests);
 }
 
+static void money(struct node_ops_text *t, const struct node_money *m)
+{
+    if (m->has_earned)
+        node_ops_ether(t, "earned_ether", "This validator's share of the fees.", m->earned);
+    if (!m->has_refunds)
+        return;
+    node_ops_ether(t, "refund_uncovered_ether",
+                   "What commits have cost that fees have not covered.", m->uncovered);
+    node_ops_ether(t, "refund_credit_ether", "Refunds that can be claimed.", m->credit);
+    one(t, "commits_not_refunded", "gauge", "1: they could be; `tandem status` says how.",
+        m->not_refunded[0] != '\0');
+}
+
 static void settlement(struct node_ops_text *t, const struct node_ops_view *v)
 {
     const struct node_ops_settling *s = v->settling;
@@ -372,6 +385,7 @@ static void settlement(struct node_ops_text *t, const struct node_ops_view *v)
     one(t, "proof_delay_seconds", "gauge", "How long the next proof has been due; 0: it is not.",
         node_ops_proof_delay_s(s));
     one(t, "l1_batch_lag", "gauge", "Batches that have ended and are not committed.", s->batch_lag);
+    money(t, &s->money);
 }
 
 static void backlog(struct node_ops_text *t, const struct node_ops_view *v)

@@ -19,6 +19,7 @@
 
 #include "base/core/types.h"
 #include "chain/batch/lag.h"
+#include "chain/batch/money.h"
 #include "consensus/replica.h"
 #include "l1/calls/l1.h"
 #include "node/mempool/mempool.h"
@@ -122,6 +123,7 @@ struct node_ops_settling {
     char unprovable[240]; /* why the guest cannot prove a batch; empty: it can */
     char waits[240];      /* why nothing goes on; empty: it does */
     struct node_proof_lag lag;
+    struct node_money money;
     uint64_t now_s; /* by this node's clock, or by L1's if that is ahead */
 };
 

@@ -36,6 +36,8 @@ void node_ops_next_step(struct node_ops_text *t, const struct node_ops_settling 
 void node_ops_lag_status(struct node_ops_text *t, const struct node_ops_settling *s);
 /* Begins a family of metrics; `name` is without the prefix. */
 void node_ops_family(struct node_ops_text *t, const char *name, const char *type, const char *help);
+/* A gauge of an amount, exact to the wei. */
+void node_ops_ether(struct node_ops_text *t, const char *name, const char *help, struct td_wei wei);
 /* Appends the member "duty" with a comma before it. */
 void node_ops_duty_status(struct node_ops_text *t, const struct node_ops_view *v);
 void node_ops_duty_metrics(struct node_ops_text *t, const struct node_ops_view *v);

@@ -73,7 +73,7 @@ static void gauge(struct node_ops_text *t, const char *name, const char *help, u
     node_ops_print(t, "%" PRIu64 "\n", value);
 }
 
-static void ether(struct node_ops_text *t, const char *name, const char *help, struct td_wei wei)
+void node_ops_ether(struct node_ops_text *t, const char *name, const char *help, struct td_wei wei)
 {
     char whole[TD_WEI_TEXT_BYTES];
     const uint32_t low = td_wei_div_u32(&wei, 1000000000u);
@@ -97,6 +97,8 @@ void node_ops_standing_metrics(struct node_ops_text *t, const struct node_l1_sta
     gauge(t, "validium", "1: the chain's data is with a committee.", s->committee != 0);
     gauge(t, "tee_factor", "1: settlement without an attestation takes the long delay.",
           s->tee_required);
-    ether(t, "bridge_balance_ether", "This chain's ether in the bridge.", s->bridge_balance);
-    ether(t, "bridge_unbacked_ether", "Genesis ether that nobody has paid in.", s->backing_owed);
+    node_ops_ether(t, "bridge_balance_ether", "This chain's ether in the bridge.",
+                   s->bridge_balance);
+    node_ops_ether(t, "bridge_unbacked_ether", "Genesis ether that nobody has paid in.",
+                   s->backing_owed);
 }

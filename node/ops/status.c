@@ -1,6 +1,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/core/hex.h"
 #include "node/ops/ops_internal.h"
 
 static void hex(struct node_ops_text *t, const uint8_t *bytes, size_t len)
@@ -173,6 +174,18 @@ static void account(struct node_ops_text *t, const struct node_ops_l1 *l1)
     string(t, "rejection", l1 != NULL ? l1->rejection : NULL);
 }
 
+static void refunds(struct node_ops_text *t, const struct node_money *m)
+{
+    char uncovered[TD_WEI_TEXT_BYTES], credit[TD_WEI_TEXT_BYTES];
+    if (!m->has_refunds)
+        return;
+    td_wei_print(uncovered, &m->uncovered);
+    td_wei_print(credit, &m->credit);
+    node_ops_print(t, ",\"refunds\":{\"uncovered\":\"%s\",\"credit\":\"%s\",", uncovered, credit);
+    string(t, "problem", m->not_refunded[0] != '\0' ? m->not_refunded : NULL);
+    node_ops_append(t, "}", 1);
+}
+
 static void settling(struct node_ops_text *t, const struct node_ops_view *v)
 {
     const struct node_ops_settling *s = v->settling;
@@ -192,6 +205,7 @@ static void settling(struct node_ops_text *t, const struct node_ops_view *v)
     node_ops_print(t, ",\"age_ms\":%" PRIu64, s->age_ms);
     node_ops_lag_status(t, s);
     account(t, v->l1);
+    refunds(t, &s->money);
     list(t, "transactions", s->transactions);
     list(t, "spent", s->spent);
     node_ops_append(t, ",", 1);

@@ -79,13 +79,19 @@ static json_t *describe(const struct run_earnings *e)
                              : "L1 cannot be read");
     json_t *days = json_array();
     for (uint32_t age = 0; age < is->known_days; age++)
-        (void)json_array_append_new(days, json_pack("{s:I,s:o,s:o}", "day",
+        (void)json_array_append_new(days, json_pack("{s:I,s:o,s:o,s:o}", "day",
                                                     (json_int_t)(e->query.today - age), "earned",
                                                     amount_of(&is->days[age].validating), "proving",
-                                                    amount_of(&is->days[age].proving)));
-    return json_pack("{s:I,s:o,s:o,s:o,s:b}", "l1Time", (json_int_t)e->query.at.head.time, "earned",
-                     amount_of(&is->total), "uncollected", amount_of(&is->uncollected), "days",
-                     days, "isPruned", is->known_days < e->query.day_count);
+                                                    amount_of(&is->days[age].proving), "refunded",
+                                                    amount_of(&is->days[age].refunded)));
+    json_t *refunds = td_addr_is_zero(&is->committer)
+                          ? json_null()
+                          : json_pack("{s:o,s:o}", "uncovered", amount_of(&is->uncovered), "credit",
+                                      amount_of(&is->credit));
+    return json_pack("{s:o,s:I,s:o,s:o,s:o,s:b}", "refunds", refunds, "l1Time",
+                     (json_int_t)e->query.at.head.time, "earned", amount_of(&is->total),
+                     "uncollected", amount_of(&is->uncollected), "days", days, "isPruned",
+                     is->known_days < e->query.day_count);
 }
 
 static void end_reading(struct run_earnings *e, const struct run *r)

@@ -40,6 +40,7 @@ static void show(struct run *r, const struct node_settling *s, const json_t *sta
         .final_state = s->final_state,
         .batch_lag = s->batches.closed - s->batches.committed,
         .lag = s->lag,
+        .money = s->money,
         .now_s = now / 1000u > s->lag.l1_time_s ? now / 1000u : s->lag.l1_time_s,
         .proving = s->proves,
         .part = s->part,

@@ -281,6 +281,8 @@ static int round_of(struct settle *s)
     if (settle_is_upgraded(s) && s->now.frozen == 0)
         settle_evict(s);
     settle_seal(s);
+    if (settle_is_upgraded(s))
+        settle_money_step(s);
     return send_due(s);
 }
 
@@ -335,6 +337,7 @@ static int begin(struct settle *s)
     settle_path(path, s, NODE_SETTLING_FILE);
     if (node_settling_read(&s->told, path) != TD_OK)
         s->told = (struct node_settling){.final_state = s->config.genesis->state_commitment};
+    s->told.money = (struct node_money){}; /* said anew, also in the log */
     if (s->config.secret == NULL) {
         td_log_put(s->config.log, &(struct td_log_event){
                                       .level = TD_LOG_INFO,

@@ -144,7 +144,10 @@ bool settle_send_chunks(struct settle *s, struct settle_offer *o,
         settle_wait(s, "%s: no memory for its blobs", o->name);
     } else {
         o->call.sidecar = td_bytes_of(sidecar, sidecar_len);
-        settle_put(s, o);
+        if (o->kind == NODE_L1_COMMIT)
+            settle_put_commit(s, o);
+        else
+            settle_put(s, o);
         sent = true;
     }
     o->call = (struct l1_call){.to = o->call.to};

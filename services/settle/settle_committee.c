@@ -75,7 +75,7 @@ static bool send_attested(struct settle *s, struct settle_offer *o,
     node_l1_put_commit_attested(&o->data, &o->batch, cert, data, needed);
     if (!settle_goes_through(s, o, ""))
         return !o->reverts;
-    settle_put(s, o);
+    settle_put_commit(s, o);
     note_signed(s, o);
     return true;
 }

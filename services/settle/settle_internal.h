@@ -11,6 +11,9 @@
  *     settle_committee.c  a validium's commits, and falling back to L1
  *     settle_attest.c  finalizing while the TEE factor is on
  *     settle_rewards.c   cursors of finalized proofs, for Rewards
+ *     settle_money.c   who pays and owns the validator's stake, and what it has earned
+ *     settle_refunds.c   commits through the forwarder, and their refunds
+ *     settle_pool.c    the routine calls of a pool that owns the stake
  *     settle_plan.c    which batches a proof covers; their jobs, made by a thread of its own
  *     settle_prove.c   from committed batches to a proof that L1 has accepted
  *     settle_provers.c  which validators have workers, and so prove first
@@ -35,6 +38,7 @@
 #include "common/codes.h"
 #include "home/l1_client.h"
 #include "l1/calls/calls.h"
+#include "l1/calls/earnings.h"
 #include "l1/calls/stake.h"
 #include "l1/calls/wrap.h"
 #include "l1/data/chunks.h"
@@ -234,7 +238,7 @@ struct settle_backfill {
 };
 
 struct settle_rewards {
-    struct td_addr contract; /* zero: not read yet */
+    struct td_addr contract; /* as of read_block */
     uint64_t settled;        /* count of finalized batches at which nothing was left to do */
     uint64_t read_block,
         proof;     /* the index of the proof that is paid next, and where it was read */
@@ -244,6 +248,29 @@ struct settle_rewards {
     struct node_archive_batch last;      /* its last batch, and the cursor after that */
     uint8_t cursor[NODE_ARCHIVE_CURSOR_BYTES_MAX];
     size_t cursor_len; /* 0: it is not final, or not known */
+};
+
+struct settle_money {
+    struct node_payers payers; /* count 0: not read yet */
+    uint64_t due_block;        /* of the next look */
+    uint64_t proof;            /* struct settle_rewards', at the last look */
+    struct node_earnings_query query;
+    struct td_addr owner; /* of the stake; zero without one */
+    struct node_earnings_tally tally;
+    uint64_t tally_proof; /* `proof`, when that was last complete */
+};
+
+struct settle_refunds {
+    struct td_addr forwarder; /* zero: commits go directly */
+    struct td_hash batch;     /* the last one that went there */
+};
+
+struct settle_pool {
+    struct td_addr address, operator; /* zero: the owner is no pool */
+    uint32_t creator;                 /* among the payers */
+    uint64_t tended_block;
+    bool has_news;     /* fees were shared out since its pay was last looked at */
+    uint64_t next_set; /* of the older ones, which are looked at in turn */
 };
 
 struct settle_deadlines {
@@ -318,6 +345,9 @@ struct settle {
     struct settle_tee tee;
     struct settle_backfill backfill;
     struct settle_rewards rewards;
+    struct settle_money money;
+    struct settle_refunds refunds;
+    struct settle_pool pool;
     struct settle_escape *escape; /* NULL until there is an escape batch to check */
     struct node_turn evicting;
     struct td_addr beneficiary; /* of l1.beneficiary; zero: the sender's account */
@@ -375,6 +405,10 @@ bool settle_is_stale(const struct settle *s, uint64_t block);
  * is an obstacle. */
 const struct settle_trial *settle_try(struct settle *s, const char *name,
                                       const struct l1_call *call);
+
+/* The gas of a call that may as well be left out, asked anew.  0: it would not succeed, the account
+ * cannot pay for it, or L1 does not say; none of which is an obstacle. */
+uint64_t settle_gas_of(struct settle *s, const struct l1_call *call);
 
 /* ---- settle_deadlines.c */
 
@@ -482,6 +516,37 @@ void settle_commit(struct settle *s);
 void settle_reward(struct settle *s);
 /* Ends the search for a cursor, if there is one. */
 void settle_reward_close(struct settle *s);
+
+/* ---- settle_money.c.  Nothing in it or in the next two files is a reason to wait. */
+
+/* A call is worth its gas if it brings in so many times as much. */
+#define SETTLE_WORTH 50u
+
+/* Reads s->money and tends refunds and pool, as far as that is due. */
+void settle_money_step(struct settle *s);
+/* A call is on its way that changes what a look finds. */
+void settle_money_look_soon(struct settle *s);
+/* Updates s->money.payers.  False: L1 does not answer. */
+bool settle_read_payers(struct settle *s);
+/* Whether so many wei pay for this gas at L1's present price. */
+bool settle_pays_for(const struct settle *s, const struct td_wei *amount, uint64_t gas);
+/* Sends a routine call, unless the last one of its kind is not final yet or it would fail.  Returns
+ * its gas, or 0. */
+uint64_t settle_chore(struct settle *s, const char *kind, const struct td_addr *to,
+                      const struct td_writer *data);
+
+/* ---- settle_refunds.c */
+
+/* Fills s->told.money, names the account where it may, and claims what is worth it. */
+void settle_refunds_look(struct settle *s);
+/* settle_put for a commit with chunks or attestations that L1 would take. */
+void settle_put_commit(struct settle *s, const struct settle_offer *o);
+
+/* ---- settle_pool.c */
+
+/* Finds out whether this owner is the validator's pool.  False: L1 does not answer. */
+bool settle_pool_find(struct settle *s, const struct td_addr *owner);
+void settle_pool_tend(struct settle *s);
 
 /* ---- settle_chunks.c.  Those that return bool say with false that it has to be tried again. */
 

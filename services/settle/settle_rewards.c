@@ -32,10 +32,9 @@ static enum td_error read_next(struct settle *s, struct settle_rewards *r, uint6
     const struct td_addr *chain = &s->config.genesis->contract;
     struct abi_chain_proofs_result proofs;
     struct abi_proof proof;
-    enum td_error err = TD_OK;
     *end = 0;
-    if (td_addr_is_zero(&r->contract))
-        err = node_l1_view(&s->l1, chain, abi_chain_rewards(&r->contract));
+    /* The governor may switch it. */
+    enum td_error err = node_l1_view(&s->l1, chain, abi_chain_rewards(&r->contract));
     if (err == TD_OK)
         err = node_l1_view(&s->l1, &r->contract,
                            abi_rewards_next_proof(s->config.genesis->chain_id, next));

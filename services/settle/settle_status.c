@@ -219,6 +219,25 @@ static json_t *lag(const struct node_proof_lag *is)
                      is->has_budget, "turn", turn);
 }
 
+static json_t *amount(bool is_known, const struct td_wei *wei)
+{
+    char text[TD_WEI_TEXT_BYTES];
+    td_wei_print(text, wei);
+    return is_known ? json_string(text) : json_null();
+}
+
+static json_t *money(const struct node_money *m)
+{
+    return json_pack("{s:o,s:o,s:o,s:s}", "earned", amount(m->has_earned, &m->earned), "uncovered",
+                     amount(m->has_refunds, &m->uncovered), "credit",
+                     amount(m->has_refunds, &m->credit), "notRefunded", m->not_refunded);
+}
+
+static json_t *quota(const struct node_quota *q)
+{
+    return json_pack("[I,I]", (json_int_t)q->day, (json_int_t)q->used);
+}
+
 void settle_write_status(struct settle *s)
 {
     const struct node_settling *t = &s->told;
@@ -246,9 +265,9 @@ void settle_write_status(struct settle *s)
     json_object_set_new(root, "mockProofs", json_boolean(s->mock.on));
     json_object_set_new(root, "spent", spent(s));
     json_object_set_new(root, "lag", lag(&t->lag));
-    json_object_set_new(
-        root, "urgentProofs",
-        json_pack("[I,I]", (json_int_t)t->urgent_proofs.day, (json_int_t)t->urgent_proofs.used));
+    json_object_set_new(root, "urgentProofs", quota(&t->urgent_proofs));
+    json_object_set_new(root, "poolGas", quota(&t->pool_gas));
+    json_object_set_new(root, "money", money(&t->money));
     json_object_set_new(root, "waits", text_of(s->waits));
     if (is_news(s, root))
         write_file(s, root);

@@ -17,14 +17,28 @@ static bool holds(const struct settle *s, const struct settle_trial *t)
             l1_revert_is(t->estimate.reason, SLOW));
 }
 
-const struct settle_trial *settle_try(struct settle *s, const char *name,
-                                      const struct l1_call *call)
+static enum td_error estimate(struct settle *s, struct l1_estimate *out, const struct l1_call *call)
 {
     const struct l1_rpc_call request = {.from = *l1_sender_account(s->txmgr.sender),
                                         .to = call->to,
                                         .data = call->data,
                                         .blob_count = call->blob_count,
                                         .blobs = call->blobs};
+    return l1_rpc_estimate(s->l1.rpc, &request, &s->l1.head, out);
+}
+
+uint64_t settle_gas_of(struct settle *s, const struct l1_call *call)
+{
+    struct l1_estimate e;
+    return estimate(s, &e, call) == TD_OK && e.result == L1_ESTIMATE_OK &&
+                   l1_sender_admits(s->txmgr.sender, e.gas, call->data.len) == L1_TX_ACCEPTED
+               ? e.gas
+               : 0;
+}
+
+const struct settle_trial *settle_try(struct settle *s, const char *name,
+                                      const struct l1_call *call)
+{
     struct settle_trial *t = NULL;
     struct td_keccak k;
     struct td_hash id;
@@ -42,7 +56,7 @@ const struct settle_trial *settle_try(struct settle *s, const char *name,
             s->trial_next = (s->trial_next + 1u) % SETTLE_TRIALS;
         }
         *t = (struct settle_trial){.call = id, .at = s->l1.head.hash, .block = s->l1.head.number};
-        if (l1_rpc_estimate(s->l1.rpc, &request, &s->l1.head, &t->estimate) != TD_OK)
+        if (estimate(s, &t->estimate, call) != TD_OK)
             t->unanswered = unanswered + 1u;
         t->cause = l1_rpc_cause(s->l1.rpc);
         snprintf(t->why, sizeof t->why, "%s", l1_rpc_why(s->l1.rpc));

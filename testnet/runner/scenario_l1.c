@@ -247,7 +247,12 @@ static bool is_for_other_chain(const struct scenario_run *r, const json_t *tx,
 {
     char own[TD_ADDR_TEXT_BYTES];
     const char *to = json_string_value(json_object_get(tx, "to"));
+    const char *input = json_string_value(json_object_get(tx, "input"));
+    const size_t digits = 2u * (size_t)TD_ADDR_BYTES, len = strlen(input);
     td_addr_print(own, &r->l1.contract);
+    /* A commit to the forwarder ends with its chain. */
+    if (call == NODE_L1_COMMIT && len > digits && strcasecmp(input + len - digits, own + 2) == 0)
+        return false;
     return scenario_main(r)->net.two_chains && call != NODE_L1_HEADER && call != NODE_L1_PART &&
            call != NODE_L1_FINISH && (to == NULL || strcasecmp(to, own) != 0);
 }

@@ -191,13 +191,15 @@ static bool read_held(struct scenario_run *r, struct td_wei *out)
     struct node_l1_addresses contracts;
     struct node_l1_at at = {.rpc = r->l1.at.rpc};
     struct td_wei balance, burned;
+    struct td_addr rewards; /* a successor goes on with its predecessor's sum */
     testnet_contracts(&contracts, &r->net);
     *out = td_wei_of_u64(0);
     bool good = l1_rpc_head(at.rpc, L1_LATEST, &at.head) == TD_OK;
     for (uint64_t id = r->net.chain_id; good && id <= r->net.chain_id + r->net.two_chains; id++)
         good = node_l1_view(&at, &contracts.bridge,
                             abi_bridge_balance(id, (struct td_addr){{0}}, &balance)) == TD_OK &&
-               node_l1_view(&at, &contracts.rewards, abi_rewards_burned(id, &burned)) == TD_OK &&
+               node_l1_view(&at, &contracts.bridge, abi_bridge_rewards(id, &rewards)) == TD_OK &&
+               node_l1_view(&at, &rewards, abi_rewards_burned(id, &burned)) == TD_OK &&
                td_wei_add(out, out, &balance) == TD_OK && td_wei_add(out, out, &burned) == TD_OK;
     return good;
 }

@@ -44,6 +44,8 @@
 /* From tests/settlement/l1/gas.txt: a further `finalize`, and a commit's fee floor. */
 #define FINALIZE_CALL_GAS 74000u
 #define FEE_FLOOR_GAS 68000u
+/* The most that a commit's refund may add. */
+#define FORWARDER_GAS 15000u
 
 enum fault { NO_FAULT, PROVERS_DOWN, L1_DOWN, DAEMON_DOWN, RESTARTS, REORG, FAULTS };
 
@@ -223,7 +225,7 @@ static void land_commit(struct world *w)
     if (w->commit_lands_s == 0 || w->now_s < w->commit_lands_s)
         return;
     const bool announces = draw(w, 4) == 0;
-    w->gas += COMMIT_GAS + (announces ? FEE_FLOOR_GAS : 0);
+    w->gas += COMMIT_GAS + FORWARDER_GAS + (announces ? FEE_FLOOR_GAS : 0);
     w->fee_floor_s = announces && w->fee_floor_s == 0 ? w->now_s : w->fee_floor_s;
     w->commit_lands_s = 0;
     w->committed++;

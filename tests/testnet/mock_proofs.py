@@ -68,6 +68,8 @@ class MockProofs(unittest.TestCase):
         self.assertEqual(net.l2.balance(HOLDER), 12 * ETHER)
         self.assertEqual([claim["status"] for claim in user.unhurried("bridge", "claim", tx)["claims"]], ["claimed"])
         self.assertEqual(net.l1.balance(FRIEND), 2 * ETHER)
+        wait_for("a commit is refunded", lambda: any(
+            int(net.settling(net.home(node))["money"]["credit"] or 0) for node in range(4)))
 
     def test_3_everything_says_that_the_proofs_are_mock(self):
         self.assertIn(SAYS_SO, self.four.testnet("status").stdout)

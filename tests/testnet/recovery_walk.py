@@ -198,7 +198,9 @@ class Walk(Rehearsal):
             self.certificate(false), [(*record, b"", b"\x02")]), 0, 2_000_000)
         validator(net, 0, "slash")
         states = [net.l1.read(self.registry, "validatorOf(address)", address)[2] for address in self.addresses[:3]]
-        check(states == [SLASHED] * 3 and net.l1.balance(self.registry) == 2 * ETHER,
+        penalties = [net.l1.read(self.registry, "penalty(address)", address)[0] for address in self.addresses[:3]]
+        check(states == [SLASHED] * 3 and penalties == [ETHER] * 3 and
+              net.l1.balance(self.registry) == 5 * ETHER - 3 * ETHER // 500,  # the rest is burnt at their withdrawal
               "a second certificate for one batch has cost its three signers their stake")
 
 

@@ -27,7 +27,9 @@ export async function earningsCards(status, address, isOwn, firstDay) {
     chart(heading, days, d => [[d[member] ?? 0, "money"]], d => inEther(d[member]));
   const silence = isOwn && silenceText(status);
   return [
-    card("Earnings", facts(["Earned in all", inEther(read.earned)], ["Not collected yet", inEther(read.uncollected)]),
+    card("Earnings", facts(["Earned in all", inEther(read.earned)], ["Not collected yet", inEther(read.uncollected)],
+      ...read.refunds ? [["Refunded in these days", inEther(read.days.reduce((sum, d) => sum + BigInt(d.refunded), 0n))],
+        ["Refunds to claim", inEther(read.refunds.credit)], ["Refunds not covered yet", inEther(read.refunds.uncovered)]] : []),
       days.length > 0 && make("div", "earnings", table(["Day", "Earned", ...isOwn ? ["Proving", "Gas on L1"] : []],
         days.map(d => [d.date, ...[d.earned, ...isOwn ? [d.proving, d.gas] : []].map(inEther)]))),
       make("p", "dim", `What L1 had distributed by ${time(1000 * read.l1Time)}, as in `,
