@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// solc: 200 runs
+// solc: 1 runs
 pragma solidity 0.8.37;
 
 import {ECDSA} from "@openzeppelin/contracts/utils/cryptography/ECDSA.sol";

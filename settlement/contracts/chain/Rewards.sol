@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// solc: 2000 runs
 pragma solidity 0.8.37;
 
 import {Address} from "@openzeppelin/contracts/utils/Address.sol";

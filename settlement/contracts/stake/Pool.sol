@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// solc: 200 runs
+// solc: 2000 runs
 pragma solidity 0.8.37;
 
 import {Address} from "@openzeppelin/contracts/utils/Address.sol";
@@ -55,18 +55,18 @@ contract Pool {
 
     struct Account {
         uint96 staked;
+        uint160 payIndex;
         uint96 waiting;
+        uint96 pay;
         uint32 first; // of its open requests
         uint32 end;
-        uint96 pay;
         uint96 claimedTo; // among all wei that were ever redeemed
         bool left; // it has claimed its part of an ended pool
-        uint256 payIndex;
         mapping(uint256 => Request) requests;
     }
 
     uint256 private constant COMMISSION_WHOLE = 10_000;
-    uint256 private constant INDEX_UNIT = 1e36;
+    uint256 private constant INDEX_UNIT = 1e30;
     /// Open requests of an account, waiting deposits that one call admits, and a registry's waiting reductions.
     uint256 private constant STEPS_MAX = 32;
     /// A reduction that is locked for so long beyond its delay ends the pool.
@@ -96,7 +96,8 @@ contract Pool {
     uint48 private _releasedAt;
     uint48 private _releaseEnd;
     uint48 public nextCommissionAt;
-    uint256 private _payIndex; // pay for a staked wei since the start, in INDEX_UNIT
+    /// Pay for a staked wei since the start, in INDEX_UNIT. It may wrap, since only differences count.
+    uint160 private _payIndex;
     uint96 private _returned; // by the registry, ever
     /// The whole stake is back, less any penalty.
     bool public sharedOut;
@@ -139,6 +140,7 @@ contract Pool {
         r.exitAllowance(); // an earlier release's registry has none, and could serve no redemption
         (chain, operator, validator, _commission, nextCommission) = (chain_, operator_, validator_, rate, rate);
         (_unit, _delay) = (r.stakeUnit().toUint96(), uint256(r.unbondDelay()).toUint48());
+        _payIndex = 1; // or a delegator would pay for filling the slot
         if (msg.value < _unit) revert OperatorTooLight();
         _stake(operator_, msg.value);
         // Anybody who sees the key's signature can register it first, though only for this owner.
@@ -148,23 +150,23 @@ contract Pool {
 
     // ---- in
 
-    /// @notice Stake the value sent. What the registry does not admit at once waits its turn.
+    /// @notice Stake the value sent. Unless the registry takes all of it at once, it waits for `admit`.
     function deposit() external payable {
         if (msg.value == 0) revert BadAmount();
         (uint256 belowThird, uint256 room) = _room();
         if (_waiting + msg.value > belowThird) revert PoolTooHeavy(belowThird - Math.min(belowThird, _waiting));
-        uint256 taken = _waiting == 0 ? Math.min(msg.value, room) : 0;
+        bool waits = _waiting != 0 || msg.value > room;
         emit Deposited(msg.sender, msg.value);
-        if (taken < msg.value) {
+        if (waits) {
             if (_waiting == 0) _head = _tail;
             Account storage a = _accounts[msg.sender];
             if (a.waiting == 0) _queue[_tail++] = msg.sender;
-            a.waiting += (msg.value - taken).toUint96();
-            _waiting += (msg.value - taken).toUint96();
+            (a.waiting, _waiting) = (a.waiting + msg.value.toUint96(), _waiting + msg.value.toUint96());
+        } else {
+            _stake(msg.sender, msg.value);
         }
-        if (taken != 0) _stake(msg.sender, taken);
         if (msg.sender != operator) _requireTenth();
-        if (taken != 0) registry.stake{value: taken}(validator);
+        if (!waits) registry.stake{value: msg.value}(validator);
     }
 
     /// @notice For anybody: stake waiting deposits in their order, as far as the registry admits them.
@@ -288,7 +290,7 @@ contract Pool {
     /// Also returns the first request that is not paid in full.
     function _position(address account, uint256 paid) private view returns (Position memory p, uint32 first) {
         Account storage a = _accounts[account];
-        (uint256 index,) = _released();
+        (uint160 index,) = _released();
         // Pay can arrive after the end, so `staked` stays as the key by which it is shared.
         (p.waiting, p.claimable, first) = (a.waiting, _payOf(a, index), a.first);
         if (a.left) return (p, first);
@@ -339,21 +341,25 @@ contract Pool {
     /// Must come before any change of stake.
     function _settle(address account) private returns (Account storage a) {
         if (_unreleased != 0) {
-            (uint256 index, uint256 part) = _released();
+            (uint160 index, uint256 part) = _released();
             (_payIndex, _unreleased, _releasedAt) = (index, _unreleased - uint96(part), uint48(block.timestamp));
         }
         a = _accounts[account];
         (a.pay, a.payIndex) = (_payOf(a, _payIndex).toUint96(), _payIndex);
     }
 
-    function _released() private view returns (uint256 index, uint256 part) {
+    function _released() private view returns (uint160 index, uint256 part) {
         part = _unreleased;
         if (block.timestamp < _releaseEnd) part = part * (block.timestamp - _releasedAt) / (_releaseEnd - _releasedAt);
-        index = _payIndex + (part == 0 ? 0 : part * INDEX_UNIT / _staked);
+        unchecked {
+            index = _payIndex + uint160(part == 0 ? 0 : part * INDEX_UNIT / _staked);
+        }
     }
 
-    function _payOf(Account storage a, uint256 index) private view returns (uint256) {
-        return a.pay + a.staked * (index - a.payIndex) / INDEX_UNIT;
+    function _payOf(Account storage a, uint160 index) private view returns (uint256) {
+        unchecked {
+            return a.pay + uint256(a.staked) * (index - a.payIndex) / INDEX_UNIT;
+        }
     }
 
     // ---- the operator
@@ -397,7 +403,7 @@ contract Pool {
         return Position(_waiting, _staked, _redeemed - _paid(), address(this).balance - _waiting);
     }
 
-    /// @notice The most that a delegator can deposit now, and how much of it would not wait. Reverts with Ended.
+    /// @notice The most that a delegator can deposit now, and the most that would not wait. Reverts with Ended.
     function capacity() external view returns (uint256 most, uint256 atOnce) {
         (most, atOnce) = _room();
         uint256 held = _staked + _redeemed - _paid() + _waiting - _accounts[operator].waiting;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// solc: 200 runs
+// solc: 2000 runs
 pragma solidity 0.8.37;
 
 import {Clones} from "@openzeppelin/contracts/proxy/Clones.sol";

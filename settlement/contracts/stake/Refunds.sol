@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+// solc: 2000 runs
 pragma solidity 0.8.37;
 
 import {Address} from "@openzeppelin/contracts/utils/Address.sol";
-import {LowLevelCall} from "@openzeppelin/contracts/utils/LowLevelCall.sol";
 import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
-import {Batch, Chunk, IChain, OffChainData} from "../chain/IChain.sol";
+import {IChain} from "../chain/IChain.sol";
 import {IRegistry} from "../chain/IRegistry.sol";
 import {MessageHub} from "../chain/MessageHub.sol";
 
@@ -36,7 +36,7 @@ contract Refunds {
     }
 
     struct Book {
-        Round round;
+        Round round; // first, for `_words`
         uint128 fees; // towards the open round
         uint128 fund;
         mapping(address account => Sender) senders;
@@ -45,6 +45,12 @@ contract Refunds {
         mapping(uint256 round => uint256) lapsed;
     }
 
+    /// Places in a commit's calldata: of its arguments, and of the four behind the batch, which has 20 words.
+    uint256 private constant ARGUMENTS = 4;
+    uint256 private constant SIGNERS = 644;
+    uint256 private constant SIGNATURES = 676;
+    uint256 private constant THIRD = 708;
+    uint256 private constant FOURTH = 740;
     uint256 private constant WHOLE = 1e18;
     uint256 private constant LAPSE = 30 days;
     /// Of gas and of blob gas.
@@ -54,13 +60,13 @@ contract Refunds {
     uint256 private constant DAY = 1 days;
     uint256 private constant USE = 5 minutes;
     uint256 private constant USE_WITH_DATA = 1 minutes;
-    uint256 private constant MUCH_DATA = 64_000;
-    /// What cannot be measured: the transaction itself, and the two slots.
-    uint256 private constant FIXED_GAS = 21_000 + 2 * 2_900;
+    uint256 private constant MUCH_DATA = 63_000;
+    /// What cannot be measured: the transaction itself, the two slots, and a little code.
+    uint256 private constant FIXED_GAS = 21_000 + 2 * 2_900 + 700;
     /// Counting calldata's zeros would cost too much. So a byte counts as zero, unless it is of a hash or signature.
     uint256 private constant BYTE_GAS = 4;
     uint256 private constant RANDOM_BYTE_GAS = 11;
-    uint256 private constant BATCH_RANDOM_BYTES = 5 * 32;
+    uint256 private constant RANDOM_BYTES = 6 * 32 + 24; // a batch's hashes, the selector and the chain
     /// The most that a commit is refunded: by itself, and for each signature, chunk, and byte of data in calldata.
     uint256 private constant COMMIT_GAS_MAX = 260_000;
     uint256 private constant SIGNATURE_GAS_MAX = 6_000;
@@ -86,109 +92,136 @@ contract Refunds {
         messageHub = messageHub_;
     }
 
-    // ---- commits: see IChain
+    // ---- commits
 
-    function commitChunks(Batch calldata, uint256 signers, bytes calldata signatures, Chunk[] calldata chunks)
-        external
-    {
+    /// @notice IChain's `commitChunks`, `commitAttested` and `commitVolition`. The chain has decoded the arguments by
+    /// the time they are read here, so Solidity's decoder would only cost gas.
+    fallback() external {
         uint256 start = _forward();
-        _record(start, _checked(signers, signatures), _add(Data(0, 0, 0, 0), chunks));
-    }
-
-    function commitAttested(
-        Batch calldata,
-        uint256 signers,
-        bytes calldata signatures,
-        uint256,
-        bytes calldata attestations
-    ) external {
-        uint256 start = _forward();
-        _record(start, _checked(signers, signatures) + attestations.length, Data(0, 0, 0, 0));
-    }
-
-    function commitVolition(
-        Batch calldata,
-        uint256 signers,
-        bytes calldata signatures,
-        Chunk[] calldata chunks,
-        OffChainData calldata offChain
-    ) external {
-        uint256 start = _forward();
-        Data memory data = _add(Data(0, 0, 0, 0), chunks);
-        // The chain looks either at the committee's signatures, or at what the chunks carry.
-        if (offChain.members == 0) _record(start, _checked(signers, signatures), _add(data, offChain.chunks));
-        else _record(start, _checked(signers, signatures) + offChain.attestations.length, data);
-    }
-
-    /// The chain does not look at the signatures of an endorsed batch, so they could be any number of cheap bytes.
-    function _checked(uint256 signers, bytes calldata signatures) private pure returns (uint256) {
-        return signers == 0 ? 0 : signatures.length;
-    }
-
-    /// What the chain has checked of a commit's chunks.
-    struct Data {
-        uint256 chunks;
-        uint256 length;
-        uint256 inCalldata;
-        uint256 blobs;
-    }
-
-    function _add(Data memory data, Chunk[] calldata chunks) private view returns (Data memory) {
-        unchecked {
-            for (uint256 i = 0; i < chunks.length; ++i) {
-                Chunk calldata c = chunks[i];
-                (data.chunks, data.length) = (data.chunks + 1, data.length + c.length);
-                if (c.opening.length == 0) data.inCalldata += c.data.length;
-                // Equal chunks can show one blob.
-                else if (blobhash(data.blobs) != 0) ++data.blobs;
-            }
+        // The chain does not look at the signatures of an endorsed batch, so they could be any number of cheap bytes.
+        uint256 signed = _word(SIGNERS) == 0 ? 0 : _word(_follow(ARGUMENTS, SIGNATURES));
+        uint256 tally = 0;
+        if (msg.sig == IChain.commitChunks.selector) {
+            tally = _tally(0, _follow(ARGUMENTS, THIRD));
+        } else if (msg.sig == IChain.commitAttested.selector) {
+            signed += _word(_follow(ARGUMENTS, FOURTH));
+        } else if (msg.sig == IChain.commitVolition.selector) {
+            // Of OffChainData, the chain checks either what the chunks carry, or the committee's signatures.
+            uint256 off = _follow(ARGUMENTS, FOURTH);
+            tally = _tally(0, _follow(ARGUMENTS, THIRD));
+            if (_word(off + 32) == 0) tally = _tally(tally, _follow(off, off));
+            else signed += _word(_follow(off, off + 64));
+        } else {
+            revert Unauthorized();
         }
-        return data;
+        _record(start, signed, tally);
+    }
+
+    function _word(uint256 place) private pure returns (uint256 word) {
+        assembly ("memory-safe") {
+            word := calldataload(place)
+        }
+    }
+
+    /// Where the offset at `place` points, in the tuple that begins at `base`.
+    function _follow(uint256 base, uint256 place) private pure returns (uint256) {
+        unchecked {
+            return base + _word(place);
+        }
     }
 
     /// Returns the gas that was left before.
     function _forward() private returns (uint256 start) {
         start = gasleft();
         address chain = _target();
-        if (chain.code.length == 0) revert UnknownChain();
-        if (!LowLevelCall.callNoReturn(chain, msg.data)) LowLevelCall.bubbleRevert();
+        assembly ("memory-safe") {
+            let free := mload(0x40)
+            calldatacopy(free, 0, calldatasize())
+            if iszero(call(gas(), chain, 0, free, calldatasize(), 0, 0)) {
+                returndatacopy(free, 0, returndatasize())
+                revert(free, returndatasize())
+            }
+        }
     }
 
-    function _target() private pure returns (address) {
-        return address(uint160(uint256(bytes32(msg.data[msg.data.length - 32:]))));
+    function _target() private pure returns (address chain) {
+        assembly ("memory-safe") {
+            chain := shr(96, calldataload(sub(calldatasize(), 20)))
+        }
     }
 
-    /// No sum overflows: a day's refunds are far below 2^96 wei in a million years.
-    function _record(uint256 start, uint256 signatureBytes, Data memory data) private {
+    /// Adds an array of Chunk to four numbers of 64 bits, the lowest first: blobs, chunks, their bytes, and those in
+    /// calldata. A chunk's words 0, 4 and 5 are length, opening and data.
+    function _tally(uint256 tally, uint256 chunks) private view returns (uint256) {
+        assembly ("memory-safe") {
+            for { let place := add(chunks, shl(5, calldataload(chunks))) } gt(place, chunks) {
+                place := sub(place, 32)
+            } {
+                let c := add(add(chunks, 32), calldataload(place))
+                tally := add(tally, or(shl(64, 1), shl(128, calldataload(c))))
+                tally := add(tally, shl(192, calldataload(add(c, calldataload(add(c, 160))))))
+                // Equal chunks can show one blob.
+                if calldataload(add(c, calldataload(add(c, 128)))) {
+                    tally := add(tally, gt(blobhash(and(tally, 0xffffffffffffffff)), 0))
+                }
+            }
+        }
+        return tally;
+    }
+
+    /// It reads and writes both slots as words, which saves a tenth of what the refund adds to a commit. No sum
+    /// overflows: a century's refunds are far below 2^96 wei.
+    function _record(uint256 start, uint256 signatureBytes, uint256 tally) private {
         Book storage book = _books[_target()];
-        (Round memory round, Sender memory sender) = (book.round, book.senders[msg.sender]);
-        // Code could make one transaction, with its calldata and blobs, count for many commits.
-        if (sender.names == 0 || msg.sender != tx.origin || msg.sender.code.length != 0) return;
-        unchecked {
-            uint256 busy = Math.max(round.busyUntil, block.timestamp) + (data.length < MUCH_DATA ? USE : USE_WITH_DATA);
-            if (busy > block.timestamp + DAY) return;
-            _carry(book, round, sender);
-            uint256 random = BATCH_RANDOM_BYTES + signatureBytes + 32 * data.chunks + 160 * data.blobs;
-            uint256 most = COMMIT_GAS_MAX + SIGNATURE_GAS_MAX * (signatureBytes / 64) + CHUNK_GAS_MAX * data.chunks
-                + DATA_GAS_MAX * data.inCalldata;
-            uint256 used = FIXED_GAS + BYTE_GAS * msg.data.length + RANDOM_BYTE_GAS * random + start - gasleft();
-            uint256 cost = Math.min(used, most) * Math.min(block.basefee, PRICE_MAX) + data.blobs * BLOB_GAS
-                * Math.min(block.blobbasefee, PRICE_MAX);
-            if (round.cost == 0) round.since = uint40(block.timestamp);
-            (round.busyUntil, round.cost, sender.cost) =
-            (uint40(busy), round.cost + uint96(cost), sender.cost + uint96(cost));
+        Sender storage own = book.senders[msg.sender];
+        (uint256 round, uint256 sender) = _words(book, own);
+        assembly ("memory-safe") {
+            let before := and(shr(104, round), 0xffffffffff)
+            let busy := before
+            if lt(busy, timestamp()) { busy := timestamp() }
+            busy := add(busy, USE)
+            if gt(and(shr(128, tally), 0xffffffffffffffff), MUCH_DATA) {
+                busy := add(sub(busy, USE), USE_WITH_DATA)
+            }
+            // Code could make one transaction, with its calldata and blobs, count for many commits.
+            let byCode := or(xor(caller(), origin()), extcodesize(caller()))
+            if or(or(iszero(and(sender, 0xffffffff)), byCode), gt(busy, add(timestamp(), DAY))) { stop() }
+
+            let blobs := and(tally, 0xffffffffffffffff)
+            let chunks := and(shr(64, tally), 0xffffffffffffffff)
+            let most := add(mul(SIGNATURE_GAS_MAX, shr(6, signatureBytes)), mul(CHUNK_GAS_MAX, chunks))
+            most := add(add(most, COMMIT_GAS_MAX), mul(DATA_GAS_MAX, shr(192, tally)))
+            let random := add(add(RANDOM_BYTES, signatureBytes), mul(96, add(chunks, blobs)))
+            let used := add(add(FIXED_GAS, mul(BYTE_GAS, calldatasize())), mul(RANDOM_BYTE_GAS, random))
+            used := add(used, sub(start, gas()))
+            if gt(used, most) { used := most }
+            let cost := mul(used, basefee())
+            if gt(basefee(), PRICE_MAX) { cost := mul(used, PRICE_MAX) }
+            let blobPrice := blobbasefee()
+            if gt(blobPrice, PRICE_MAX) { blobPrice := PRICE_MAX }
+            cost := add(cost, mul(mul(blobs, BLOB_GAS), blobPrice))
+
+            // Fields that do not overflow can be added to in place.
+            if iszero(shr(144, round)) {
+                round := or(and(round, not(shl(64, 0xffffffffff))), shl(64, timestamp()))
+            }
+            sstore(book.slot, add(add(round, shl(104, sub(busy, before))), shl(144, cost)))
+            sstore(own.slot, add(sender, shl(64, cost)))
         }
-        (book.round, book.senders[msg.sender]) = (round, sender);
     }
 
-    /// Turns the cost of a closed round into credit.
-    function _carry(Book storage book, Round memory round, Sender memory sender) private view {
-        if (sender.round == round.number) return;
-        uint256 lapsed = sender.round > round.lastShort ? 0 : book.lapsed[sender.round];
-        unchecked {
-            sender.credit += uint96(sender.cost * (WHOLE - lapsed) / WHOLE);
+    /// The slots of the open round and of a sender, whose cost of a closed round has become credit.
+    function _words(Book storage book, Sender storage own) private view returns (uint256 round, uint256 sender) {
+        assembly ("memory-safe") {
+            round := sload(book.slot)
+            sender := sload(own.slot)
         }
-        (sender.round, sender.cost) = (round.number, 0);
+        (uint32 number, uint256 cost) = (uint32(sender >> 32), uint96(sender >> 64));
+        if (number == uint32(round)) return (round, sender);
+        unchecked {
+            if (number <= uint32(round >> 32) && cost != 0) cost = cost * (WHOLE - book.lapsed[number]) / WHOLE;
+            sender = uint32(sender) | uint256(uint32(round)) << 32 | ((sender >> 160) + cost) << 160;
+        }
     }
 
     // ---- who is refunded, and from what
@@ -227,11 +260,11 @@ contract Refunds {
     function claim(uint64 chainId, address account) external returns (uint256 amount) {
         Book storage book = _books[_chain(chainId)];
         if (_expired(book)) _close(chainId, book);
-        Sender memory sender = book.senders[account];
-        _carry(book, book.round, sender);
-        (amount, sender.credit) = (sender.credit, 0);
+        Sender storage sender = book.senders[account];
+        (, uint256 word) = _words(book, sender);
+        (sender.cost, amount) = (uint96(word >> 64), word >> 160);
         if (amount == 0) revert NothingOwed();
-        book.senders[account] = sender;
+        (sender.round, sender.credit) = (book.round.number, 0);
         emit Refunded(chainId, account, amount);
         Address.sendValue(payable(account), amount);
     }
@@ -277,9 +310,8 @@ contract Refunds {
         returns (bool named, uint256 cost, uint256 credit)
     {
         Book storage book = _books[_chain(chainId)];
-        Sender memory sender = book.senders[account];
-        _carry(book, book.round, sender);
-        return (sender.names != 0, sender.cost, sender.credit);
+        (, uint256 word) = _words(book, book.senders[account]);
+        return (uint32(word) != 0, uint96(word >> 64), word >> 160);
     }
 
     function _chain(uint64 chainId) private view returns (address chain) {
