@@ -20,11 +20,11 @@ ALL = (*VALIDATOR, "follower.replicas=2", "workers.replicas=1", "workers.maxRepl
        "allow.ops[0].podSelector.matchLabels.app=prometheus")
 
 
-def template(*settings, genesis=GENESIS, code=0, name="v"):
+def template(*settings, genesis=GENESIS, code=0, name="v", flags=()):
     with scratch() as folder:
         (folder / "genesis.json").write_text(json.dumps(genesis))
         return run(KUBERNETES / "helm", "template", name, CHART, "--set-file", f"genesis={folder}/genesis.json",
-                   *(f"--set={setting}" for setting in settings), code=code)
+                   *(f"--set={setting}" for setting in settings), *flags, code=code)
 
 
 def objects(*settings, **more):
@@ -94,6 +94,17 @@ class Chart(unittest.TestCase):
         self.assertIn("release's name", template(*ALL, name="1st", code=1).stderr)
         self.assertIn("a draft", template(*ALL, genesis={"validators": []}, code=1).stderr)
         self.assertIn("ConfigMap", template(*ALL, genesis=GENESIS | {"more": "x" * 10**6}, code=1).stderr)
+
+    def test_values_as_people_write_them(self):
+        with scratch() as folder:
+            (folder / "genesis.json").write_text(json.dumps(GENESIS), encoding="utf-8-sig")
+            (folder / "values.yaml").write_text("validator:\n  options:\n    prover.mode: off\n    signer.yield: off\n"
+                                                "    log.level:\n")
+            found = objects(*VALIDATOR, flags=(f"--values={folder}/values.yaml",
+                                               f"--set-file=genesis={folder}/genesis.json"))
+        node, _settle = pod_of(found["StatefulSet/v-node"])["containers"]  # since the genesis names a contract
+        for name, value in ("PROVER_MODE", "off"), ("SIGNER_YIELD", "false"), ("LOG_LEVEL", None):
+            self.assertEqual(variables(node).get(f"TANDEM_{name}"), value)
 
     def test_only_the_signer_has_the_key_and_its_one_guard(self):
         for name, pod in self.pods.items():

@@ -57,8 +57,12 @@ securityContext:
 {{- define "tandem.env" -}}
 {{- $options := index . 2 }}
 {{- range list (first .).Values.options (index . 1).options }}
-  {{- range $name, $value := include "tandem.options" . | fromJson }}{{ $_ := set $options $name $value }}{{ end }}
-{{- end -}}
+  {{- range $name, $value := include "tandem.options" . | fromJson }}
+    {{- if not (kindIs "invalid" $value) }}{{ $_ := set $options $name $value }}{{ end }}
+  {{- end }}
+{{- end }}
+{{- /* YAML reads a bare `off` as false. */}}
+{{- if eq (get $options "prover.mode" | toString) "false" }}{{ $_ := set $options "prover.mode" "off" }}{{ end -}}
 - {name: CREDENTIALS_DIRECTORY, value: /run/tandem}
 {{- range $name, $value := $options }}
 - name: TANDEM_{{ $name | replace "." "_" | upper }}
@@ -75,8 +79,11 @@ securityContext:
     secretKeyRef: {name: {{ quote .Values.jobStore.secret }}, key: password}
 {{- end }}
 
+{{/* Without a byte order mark, which Tandem skips and fromJson does not. */}}
+{{- define "tandem.genesis" }}{{ trimPrefix "\ufeff" .Values.genesis }}{{ end }}
+
 {{- define "tandem.hasL1" -}}
-{{ if dig "l1" "contract" "" (fromJson .Values.genesis) | trimPrefix "0x" | trimAll "0" }}true{{ end }}
+{{ if dig "l1" "contract" "" (include "tandem.genesis" . | fromJson) | trimPrefix "0x" | trimAll "0" }}true{{ end }}
 {{- end }}
 
 {{/* Of a pod with a home.  The rest of it is in prepare.sh. */}}

@@ -16,7 +16,7 @@
   {{- if gt (len $v.genesis) 1000000 }}
     {{- fail "genesis has over 1,000,000 bytes, which a ConfigMap cannot hold" }}
   {{- end }}
-  {{- if not (fromJson $v.genesis).validators }}
+  {{- if not (include "tandem.genesis" . | fromJson).validators }}
     {{- fail "genesis is missing, no JSON, or a draft: give the complete file with --set-file genesis=genesis.json" }}
   {{- end }}
 {{- end }}
