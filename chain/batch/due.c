@@ -169,6 +169,12 @@ static uint64_t proving_s(const struct node_unproven *u, const struct node_due_p
     return 2u * (u->units + u->last_units) / (p->capacity != 0 ? p->capacity : CAPACITY_ASSUMED);
 }
 
+/* After a quarter of the delay: a day in production. */
+uint64_t node_due_request_s(const struct node_due_l1 *l1, uint64_t overdue_s)
+{
+    return l1->overdue_at_s != 0 ? less(l1->overdue_at_s, overdue_s / 4u * 3u) : NODE_DUE_NEVER;
+}
+
 struct node_due node_due_deadline(const struct node_unproven *u, const struct node_due_policy *p,
                                   const struct node_due_l1 *l1)
 {
@@ -180,9 +186,8 @@ struct node_due node_due_deadline(const struct node_unproven *u, const struct no
     advance(&due, later(u->ended_s, less(u->first_s + p->pause_s, proving_s(u, p))), NODE_DUE_AGE,
             u->first);
     advance(&due, u->full.at_s, u->full.reason, u->first);
-    if (l1->overdue_at_s != 0) /* after a quarter of the delay: a day in production */
-        advance(&due, later(u->ended_s, less(l1->overdue_at_s, p->overdue_s / 4u * 3u)),
-                NODE_DUE_REQUEST, u->first);
+    advance(&due, later(u->ended_s, node_due_request_s(l1, p->overdue_s)), NODE_DUE_REQUEST,
+            u->first);
     return due;
 }
 

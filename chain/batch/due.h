@@ -131,6 +131,8 @@ struct node_due_l1 {
  * was taken back once its proof had begun would otherwise escape the quota. */
 void node_due_note_claim(struct node_due_l1 *l1, bool is_lacking, uint64_t proof_s, uint64_t now_s);
 
+/* When the oldest unproven request can wait no longer, or NODE_DUE_NEVER. */
+uint64_t node_due_request_s(const struct node_due_l1 *l1, uint64_t overdue_s);
 /* When waiting becomes unsafe.  A daily budget yields to this. */
 struct node_due node_due_deadline(const struct node_unproven *u, const struct node_due_policy *p,
                                   const struct node_due_l1 *l1);

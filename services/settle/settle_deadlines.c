@@ -59,36 +59,24 @@ bool settle_is_my_turn(struct settle *s, struct node_turn *turn, const struct no
     return mine || s->deadlines.took_over;
 }
 
-/* Without an answer the rotation holds, until the batch is late. */
-static const char *read_urgency(struct settle *s)
-{
-    const struct node_genesis *g = s->config.genesis;
-    struct node_l1_delays delays;
-    uint64_t overdue_at = 0, capacity = g->proving_capacity;
-    if (node_l1_read_capacity(&s->l1, &g->contract, &capacity) != TD_OK)
-        return NULL;
-    node_l1_delays(&delays, g->development);
-    const uint64_t bound = node_capacity_bound(capacity, node_capacity_limit(s->config.options));
-    const uint64_t units = bound > 0 ? settle_plan_units(s, s->now.proven, UINT64_MAX) : 0;
-    s->deadlines.nears_tip = bound > 0 && units >= node_capacity_tip_start(bound) / 2u;
-    if (bound > 0 && units >= bound / 2u)
-        return "unproven work is at half its bound";
-    /* A quarter of the delay has passed: a day in production. */
-    return node_l1_view(&s->l1, &g->contract, abi_chain_overdue_at(&overdue_at)) == TD_OK &&
-                   overdue_at != 0 &&
-                   s->l1.head.time + (uint64_t)delays.overdue / 4u * 3u >= overdue_at
-               ? "a request from L1 would become overdue"
-               : NULL;
-}
-
 static const char *urgency_of(struct settle *s)
 {
     struct settle_deadlines *d = &s->deadlines;
-    if (settle_is_stale(s, d->read_block) || d->proven != s->now.proven) {
-        d->proven = s->now.proven;
-        d->read_block = s->l1.head.number;
-        d->urgency = read_urgency(s);
-    }
+    struct node_l1_delays delays;
+    if (!settle_is_stale(s, d->read_block) && d->proven == s->now.proven)
+        return d->urgency;
+    settle_read_limits(s);
+    node_l1_delays(&delays, s->config.genesis->development);
+    const uint64_t bound =
+        node_capacity_bound(s->due.capacity, node_capacity_limit(s->config.options));
+    const uint64_t units = bound > 0 ? settle_plan_units(s, s->now.proven, UINT64_MAX) : 0;
+    d->proven = s->now.proven;
+    d->read_block = s->l1.head.number;
+    d->nears_tip = bound > 0 && units >= node_capacity_tip_start(bound) / 2u;
+    d->urgency = bound > 0 && units >= bound / 2u ? "unproven work is at half its bound"
+                 : node_due_request_s(&s->due.l1, delays.overdue) <= s->l1.head.time
+                     ? node_due_text(NODE_DUE_REQUEST)
+                     : NULL;
     return d->urgency;
 }
 

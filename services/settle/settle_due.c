@@ -41,21 +41,22 @@ static void read_policy(struct settle *s, uint32_t unsure_turns)
         .units_max = day != 0 && day < tip_start ? day : tip_start}; /* [P-17.4] */
 }
 
-/* Once for each commit and each proof.  Without an answer the batches' age still ends the wait. */
-static void read_limits(struct settle *s)
+/* Without an answer the batches' age still ends the wait. */
+void settle_read_limits(struct settle *s)
 {
     const struct node_genesis *g = s->config.genesis;
     struct settle_due *d = &s->due;
     uint64_t capacity = g->proving_capacity, overdue_at_s = 0;
     d->capacity = d->capacity != 0 ? d->capacity : capacity;
-    if (d->read_committed == s->now.committed && d->read_proven == s->now.proven)
-        return;
     d->l1.overdue_at_s = 0;
-    if (node_l1_read_capacity(&s->l1, &g->contract, &capacity) != TD_OK ||
-        node_l1_view(&s->l1, &g->contract, abi_chain_overdue_at(&overdue_at_s)) != TD_OK)
+    d->has_limits = false;
+    if (node_l1_read_capacity(&s->l1, &g->contract, &capacity) != TD_OK)
         return;
-    d->capacity = capacity != 0 ? capacity : g->proving_capacity;
+    d->capacity = capacity;
+    if (node_l1_view(&s->l1, &g->contract, abi_chain_overdue_at(&overdue_at_s)) != TD_OK)
+        return;
     d->l1.overdue_at_s = overdue_at_s;
+    d->has_limits = true;
     d->read_committed = s->now.committed;
     d->read_proven = s->now.proven;
 }
@@ -202,9 +203,11 @@ void settle_due_step(struct settle *s)
         d->proof_seen_s = s->l1.head.time;
         d->l1.lacked_s = 0;
     }
-    if (settle_is_upgraded(s) &&
+    const bool are_limits_read =
+        d->has_limits && d->read_committed == s->now.committed && d->read_proven == s->now.proven;
+    if (!are_limits_read && settle_is_upgraded(s) &&
         (node_profile_proven_within_s(s->config.genesis) != 0 || s->budget.daily_gwei != 0))
-        read_limits(s);
+        settle_read_limits(s);
     const struct node_claims_summary claims = settle_claims(s, &s->lag.signers);
     read_policy(s, claims.unsure_turns);
     node_due_note_claim(&d->l1, claims.is_lacking, d->proof_seen_s, s->l1.head.time);

@@ -291,7 +291,9 @@ struct settle_unproven {
 struct settle_due {
     struct node_due_policy policy;
     struct node_due_l1 l1;
-    uint64_t capacity, read_committed, read_proven; /* it was read at these counts of batches */
+    uint64_t capacity;
+    bool has_limits; /* L1 has told that and l1.overdue_at_s, at these counts of batches: */
+    uint64_t read_committed, read_proven;
     uint64_t proof_seen_s; /* L1's time when this run saw its last proof, or 0 */
     struct settle_unproven unproven, following; /* by L1; by the current proof */
     struct node_due proof, deadline;            /* of `unproven` */
@@ -430,6 +432,8 @@ const char *settle_commit_deadline(struct settle *s);
 
 /* ---- settle_due.c */
 
+/* Reads s->due.capacity and s->due.l1.overdue_at_s from L1. */
+void settle_read_limits(struct settle *s);
 /* Updates s->due, once in a round. */
 void settle_due_step(struct settle *s);
 /* Whether proofs wait until they are due; else each batch is proven at once. */
