@@ -376,6 +376,8 @@ static int take(struct node_cli *cli, FILE *err, struct cursor *c)
     return NODE_EXIT_OK;
 }
 
+#define UNITS_HOME "/var/lib/tandem" /* of packaging/systemd, and $HOME of their user */
+
 /* Invariant 2, as far as it goes without the file. */
 static int place(struct node_cli *cli, FILE *err)
 {
@@ -394,6 +396,10 @@ static int place(struct node_cli *cli, FILE *err)
         (size_t)snprintf(cli->home, sizeof cli->home, "%s/.tandem",
                          user == NULL || user[0] == '\0' ? "." : user) >= sizeof cli->home)
         return mistake(cli, err, "HOME is longer than the system allows");
+    /* Else the units' user would make keys in one home, and systemd start another. */
+    if (!cli->home_given && strcmp(cli->home, UNITS_HOME "/.tandem") == 0 &&
+        access(cli->home, F_OK) != 0)
+        strcpy(cli->home, UNITS_HOME);
     const char *file = getenv("TANDEM_CONFIG");
     if (!cli->file_named && file != NULL && file[0] != '\0') {
         cli->file_named = true;

@@ -331,6 +331,10 @@ class Home(unittest.TestCase):
         self.expect(0, tandem("init", env={**env, "TANDEM_HOME": str(self.home)}))
         self.assertTrue((self.home / "keys").is_dir())
 
+    def test_the_user_of_the_units_has_their_home(self):
+        said = tandem("db", "check", "--storage.path=absent.db", env={"HOME": "/var/lib/tandem"}).stderr
+        self.assertIn(" /var/lib/tandem/absent.db", said)
+
     def test_usage_is_64(self):
         for words in (["keys"], ["keys", "make"], ["keys", "new", "a", "b"], ["keys", "new", "--lihgt"], ["guard"],
                       ["config"], ["config", "x"], ["init", "x"], ["doctor", "x"], ["status", "--wacth"],
