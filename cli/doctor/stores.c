@@ -11,9 +11,11 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "chain/batch/archive.h"
+#include "chain/batch/settling.h"
 #include "chain/snapshot/load.h"
 #include "cli/doctor/doctor_internal.h"
 #include "common/exit_codes.h"
+#include "common/json/json.h"
 #include "l1/era/home.h"
 #include "node/shell/shell.h"
 #include "services/worker/worker.h"
@@ -114,6 +116,22 @@ static void check_archive(struct doctor *d)
 
 /* ---- the other daemons' */
 
+#define SILENT_MS 60000u /* after which `tandem settle` counts as stopped */
+
+/* `tandem settle` may have its job store from a credential, which only its unit can read. */
+static uint64_t workers_of_daemon(const struct doctor *d)
+{
+    char path[NODE_PATH_BYTES];
+    struct node_settling s;
+    node_cli_home_path(path, &d->cli, "data/l1/" NODE_SETTLING_FILE);
+    json_t *status = node_json_load_file(path, 0, NULL);
+    const json_int_t workers = json_integer_value(json_object_get(status, "workers"));
+    const bool runs =
+        node_settling_decode(&s, status) == TD_OK && prover_now_ms() < s.time_ms + SILENT_MS;
+    json_decref(status);
+    return runs && workers > 0 ? (uint64_t)workers : 0;
+}
+
 /* Only a warning: one prover is enough for a chain, and workers may start after the node. */
 static void check_workers(struct doctor *d, uint64_t workers)
 {
@@ -135,7 +153,7 @@ static void check_jobs(struct doctor *d)
         return;
     }
     doctor_say(d, "job store", DOCTOR_PASS, "%s", err == TD_OK ? "opens" : "will be made");
-    check_workers(d, workers);
+    check_workers(d, workers > 0 ? workers : workers_of_daemon(d));
 }
 
 static void check_replica(struct doctor *d, const char *name)

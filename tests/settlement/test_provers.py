@@ -115,6 +115,12 @@ class Provers(unittest.TestCase):
         until("the claim ends with the worker", lambda: shared(committer, "claims") == b"")
         until("the plain order holds", lambda: settling(committer)["lag"]["turn"].lower() == leader)
 
+        prover.stop("settle")  # as if its job store were one that the home does not name
+        for age_s, text in (0, "2 alive"), (3600, "none is alive"):
+            said = settling(prover) | {"workers": 2, "timeMs": int(1000 * (time.time() - age_s))}
+            (prover.home / "data/l1/status.json").write_text(json.dumps(said))
+            self.assertIn(text, workers_row(prover)["text"])
+
 
 if __name__ == "__main__":
     skip_unless(ANVIL, "it needs anvil")
