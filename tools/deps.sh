@@ -10,7 +10,7 @@
 #   docs  mkdocs, for `make docs` and `make install`        diagrams  Graphviz
 #   dist  patchelf, for `make dist`        packaging  debootstrap and buildah, for `make installed-job dist-job`
 #   arm64  the cross compiler, for `make dist-arm64`        --libraries  only names the libraries of `run`
-#   containers  podman and its helpers, for `make pods-job compose-job`
+#   containers  podman and its helpers, for `make pods-job compose-job launch-walk`
 #   namespaces  ip and nft, for `make found-job`        fuzz  llvm-symbolizer, for `make fuzz`
 # Every requirement is probed by what it provides, so tools that did not come from a package count.
 set -u

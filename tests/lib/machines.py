@@ -11,13 +11,15 @@ import sys
 from tests.lib.counted import check, say
 from tests.lib.paths import ROOT
 
-PASSWORD, PATIENCE_S = "correct horse", 600
+PASSWORD, PATIENCE_S = "correcthorse", 600
+ANSWERS = dict.fromkeys((b"Password: ", b"Again: ", b"new role: ", b"it again: "), PASSWORD) | {b"[Y/n] ": "y"}
 
 
 def commands(page, heading):
     """The lines of each sh block under that heading."""
     section = (ROOT / "docs/operate" / page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
-    return [block.replace("\\\n", "").splitlines() for block in re.findall(r"^```sh\n(.*?)^```", section, re.S | re.M)]
+    return [re.sub(r"\\\n|(?<=\|)\n", "", block).splitlines()
+            for block in re.findall(r"^```sh\n(.*?)^```", section, re.S | re.M)]
 
 
 def make_bridge(folder, address, hosts):
@@ -37,6 +39,7 @@ class Machine:
         self.folder.mkdir()
         self.env = {"PATH": os.environ["PATH"], "HOME": str(self.folder), "L1": l1, "NAME": name,
                     "HOST": f"{name}.test", "TANDEM_PROVER_MODE": "off", "TANDEM_STORAGE_MIN_FREE_BYTES": "0"}
+        self.entry = ["nsenter", f"--net=/run/netns/{name}"]
         subprocess.run(["ip", "netns", "add", name], check=True)
         self.shell("ip link set lo up")
 
@@ -46,8 +49,7 @@ class Machine:
         self.shell(f"ip addr add {address}/24 dev eth0; ip link set eth0 up")
 
     def popen(self, line, **streams):
-        return subprocess.Popen(["nsenter", f"--net=/run/netns/{self.name}", "bash", "-ec", line], cwd=self.folder,
-                                env=self.env, **streams)
+        return subprocess.Popen([*self.entry, "bash", "-ec", line], cwd=self.folder, env=self.env, **streams)
 
     def shell(self, line, required=True):
         """Runs it at a terminal, at which the password is typed when asked for.  Returns what it printed."""
@@ -57,8 +59,8 @@ class Machine:
         try:
             while select.select([master], [], [], PATIENCE_S)[0]:
                 text += os.read(master, 65536)
-                if text.endswith((b"Password: ", b"Again: ")):
-                    os.write(master, PASSWORD.encode() + b"\n")
+                for question in filter(text.endswith, ANSWERS):
+                    os.write(master, f"{ANSWERS[question]}\n".encode())
             child.kill()
         except OSError:  # the terminal's other end is closed
             pass

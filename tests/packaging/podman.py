@@ -32,13 +32,18 @@ def podman(*words, **options):
     return run("podman", *words, **options)
 
 
-def set_up(folder, packages):
-    """`packages` is the folder that `make deb` fills. /run must be this namespace's own."""
+def configure(folder):
+    """/run must be this namespace's own."""
     (folder / "containers.conf").write_text(SETTINGS)
     (folder / "storage.conf").write_text(
         f'[storage]\ndriver = "overlay"\ngraphroot = "{folder}/store"\nrunroot = "/run/containers"\n')
     os.environ.update(CONTAINERS_CONF=f"{folder}/containers.conf", CONTAINERS_STORAGE_CONF=f"{folder}/storage.conf")
     run("mount", "-t", "tmpfs", "none", "/dev/shm")
+
+
+def set_up(folder, packages):
+    """`packages` is the folder that `make deb` fills."""
+    configure(folder)
     podman("import", "--change", f"ENV PATH={SYSTEM_PATH}", base_archive(packages), "localhost/base")
     (folder / "micromamba/bin").mkdir(parents=True)
     (folder / "micromamba/bin/micromamba").touch()  # only a checkout uses it
@@ -47,11 +52,18 @@ def set_up(folder, packages):
     build_postgres(folder / "postgres")
 
 
+def package_in(packages):
+    (package,) = packages.glob("tandem_*.deb")
+    return package
+
+
+def needs_of(package):
+    return re.findall(r"(?:^|, )([\w.+-]+)", run("dpkg-deb", "--field", package, "Depends").stdout)
+
+
 def base_archive(packages):
     """Debian with all that the package needs, since the build has no network. It is made before the namespaces."""
-    (package,) = packages.glob("tandem_*.deb")
-    needed = re.findall(r"(?:^|, )([\w.+-]+)", run("dpkg-deb", "--field", package, "Depends").stdout)
-    root = bare_root("bookworm", *needed)
+    root = bare_root("bookworm", *needs_of(package_in(packages)))
     archive = root.with_suffix(".tar")
     if not archive.exists():
         run("tar", "-C", root, "--exclude=sources.list", "--exclude=*.deb", "-cf", root.with_suffix(".part"), ".")
