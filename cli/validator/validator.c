@@ -230,7 +230,7 @@ static const char USAGE[] =
     "  --send SIG…     evict, endorse, restart: send these signatures, or files of them, to L1\n"
     "  --sender FILE   keystore or hex key that pays and owns the stake; else [l1] keystore\n"
     "  --sender-password-file F  opens that keystore\n"
-    "  " L1_UNSIGNED_USAGE "  join to name-committer: write that owner's calls, and send none\n"
+    "  " L1_UNSIGNED_USAGE "  write the calls of that owner, and send none\n"
     "  --replace ADDR  join, where all places are taken: a validator with less stake\n"
     "  --at-once       join in one step, even if that turns encryption off for an epoch\n"
     "  --again         join, reduce: the call that --unsigned wrote last will never be sent\n"

@@ -24,6 +24,7 @@ CASES = [
     ("tandem keys new --", {"--password-file", "--home"}, {"--unsafe-raw"}),
     ("tandem validator ", {"info", "join", "exit"}, {"WEI"}),
     ("tandem validator info ", set(), {"join"}),
+    ("tandem pool ", {"create", "deposit", "show"}, {"POOL"}),
     ("tandem prover ", {"work", "fleet"}, {"serve"}),
     ("tandem prover fleet ", {"status", "serve"}, {"work"}),
     ("tandem testnet ", {"up", "run"}, {"gateway", "filler"}),
