@@ -74,6 +74,7 @@ class ColdOwner(OnNetwork):
 
     def pay_fees(self):
         net = self.net
+        net.accounts[3].run("bridge", "deposit", "1gwei")  # the refunds would take all of a transfer's fee
         block = int(net.accounts[3].send(net.l2, net.accounts[2].address)["blockNumber"], 16)
         net.await_l1("settlement", lambda: net.reached("finalized") >= block)
         net.await_l1("the distribution",
@@ -145,7 +146,10 @@ class ColdOwner(OnNetwork):
         self.assertEqual([(row["date"], int(row["turns"]) > 0, Decimal(row["earned"]) * 10**18) for row in rows[-2:]],
                          [(day["date"], day["turns"] > 0, int(day["earned"])) for day in report["days"][-2:]])
         members = self.tandem("validator", "list", "--json").json()
-        self.assertGreater(sum(row["commitTurns"] for row in members), 0)
+        self.assertTrue(all(sum(row.get(name, 0) for row in members) > 0 for name in ("commits", "commitTurns")))
+        busiest = self.report(max(members, key=lambda row: row.get("commits", 0))["address"])
+        refunds = [busiest["refundsUncovered"], busiest["refundsUnclaimed"], *(d["refunded"] for d in busiest["days"])]
+        self.assertGreater(sum(map(int, refunds)), 0)
         sink = "0x" + "77" * 20
         self.assertGreater(self.carry_out(owner, "rewards", "claim", "--to", sink), 1)
         self.assertEqual(net.l1.balance(sink), yesterday + today)
