@@ -227,6 +227,10 @@ static int report(const struct upgrading *u)
                     "No ether can leave the chain until its genesis balances are backed: %s is "
                     "missing.\nPay it in with --back.\n",
                     unbacked);
+        if (step->kind == STEP_DONE && u->survey.old_rewards && !u->c->keeps_rewards)
+            fputs("This chain keeps its rewards contract, without refunds and pools.\nTo change "
+                  "that: tandem gov schedule switch-rewards\n",
+                  out);
         if (governor)
             fprintf(out, "  to        %s\n  calldata  %s\n", to, data);
         if (governor && u->c->cold != NULL)

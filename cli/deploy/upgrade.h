@@ -29,6 +29,7 @@ struct node_l1_upgrade {
     const char *sender;               /* as `file` of node_l1_secret */
     struct l1_unsigned *cold;         /* open, for the proposer's call; or NULL */
     bool names_capacity; /* choices.capacity is the operator's, not the genesis file's */
+    bool keeps_rewards;  /* the chain stays with an earlier release's Rewards */
     bool wait;           /* also for the timelock and for finality */
     /* Fills the folder of the compiled contracts, if they are needed; an exit code. */
     int (*find_contracts)(void *ctx, char out[NODE_PATH_BYTES]);

@@ -45,7 +45,8 @@ struct upgrade_survey {
     bool migrates;               /* the chain has no council */
     uint32_t unlisted;           /* a bit for each version from 3 on that its council lacks */
     bool old_code;               /* some proxy has an earlier release's; only then: */
-    bool old_council, old_bridge, old_factory;
+    bool old_council, old_bridge, old_chains, old_factory;
+    bool old_rewards; /* of the chain, with or without `old_code` */
 };
 
 static inline bool upgrade_replaces_code(const struct upgrade_survey *s)

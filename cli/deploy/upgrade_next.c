@@ -169,7 +169,7 @@ static bool same_survey(const struct upgrade_survey *a, const struct upgrade_sur
            memcmp(&a->delays, &b->delays, sizeof a->delays) == 0 && a->migrates == b->migrates &&
            a->unlisted == b->unlisted && a->old_code == b->old_code &&
            a->old_council == b->old_council && a->old_bridge == b->old_bridge &&
-           a->old_factory == b->old_factory;
+           a->old_chains == b->old_chains && a->old_factory == b->old_factory;
 }
 
 /* A step only if it fails. */
@@ -226,6 +226,14 @@ static enum td_error refuse_capacity(struct upgrading *u, uint64_t declared)
                            declared);
 }
 
+/* Of u->migration.  It uses up u->w. */
+static void print_id(char out[TD_HASH_TEXT_BYTES], struct upgrading *u)
+{
+    node_l1_migration_put_execute(&u->w, &u->migration);
+    const struct td_hash id = node_l1_operation_id(&u->w);
+    td_hash_print(out, &id);
+}
+
 /* A step that fails if u->migration gives a role back.  Anybody can execute it after the delay. */
 static enum td_error check_grants(struct upgrading *u)
 {
@@ -239,14 +247,33 @@ static enum td_error check_grants(struct upgrading *u)
     }
     if (td_addr_is_zero(&stale))
         return err;
-    node_l1_migration_put_execute(&u->w, &u->migration);
-    const struct td_hash id = node_l1_operation_id(&u->w);
     td_addr_print(account, &stale);
-    td_hash_print(text, &id);
+    print_id(text, u);
     return upgrade_next_is(u, STEP_FAIL,
                            "the pending upgrade gives %s a role that it no longer has\nCancel the "
                            "upgrade, and run this command again: tandem gov cancel %.18s",
                            account, text);
+}
+
+/* A step that fails if u->migration, which another run may have chosen, overrides --keep-rewards.
+ */
+static enum td_error check_rewards_kept(struct upgrading *u)
+{
+    char text[TD_HASH_TEXT_BYTES];
+    bool switches = false;
+    for (uint32_t i = 0; i < u->migration.count; i++) {
+        const struct node_l1_operation *call = &u->migration.calls[i];
+        struct abi_bridge_switch_rewards_args is;
+        switches |= abi_bridge_switch_rewards_decode(&is, td_bytes_of(call->data, call->len)) &&
+                    is.chain_id == u->c->genesis->chain_id;
+    }
+    if (!switches || !u->c->keeps_rewards)
+        return TD_OK;
+    print_id(text, u);
+    return upgrade_next_is(u, STEP_FAIL,
+                           "the pending upgrade switches this chain's rewards\nCancel the "
+                           "upgrade, and run this command again: tandem gov cancel %.18s",
+                           text);
 }
 
 /* The operation with new code, or one with other choices that was scheduled from block `since` on.
@@ -273,6 +300,8 @@ static enum td_error next_of_migration(struct upgrading *u, uint64_t since)
     const bool waits = due_s == 0 || due_s > u->latest.head.time;
     if (err == TD_OK && due_s > NODE_L1_EXECUTED)
         err = check_grants(u);
+    if (upgrade_is_undecided(u, err))
+        err = check_rewards_kept(u);
     if (upgrade_is_undecided(u, err) &&
         !waits) /* another operation may have come during the delay */
         err = upgrade_check_pending(u, PHASE_EXECUTION);

@@ -78,14 +78,17 @@ static enum td_error check_operation(const struct others *o)
             needs_replaced ? "the council or the scheduler that the upgrade replaces"
                            : "the entry of the hub that the upgrade adds",
             id);
-    /* The new scheduler would get the holders from before a change of roles. */
-    if (o->op.calls_council || (o->op.changes_roles && o->moves_roles))
+    /* The new scheduler would get the holders from before a change of roles.  And release 0.5 lists
+     * its guest in an operation of its own. */
+    const bool takes_entry = o->op.adds_entry && u->survey.unlisted != 0 && u->survey.old_bridge;
+    if (o->op.calls_council || takes_entry || (o->op.changes_roles && o->moves_roles))
         return upgrade_next_is(u, STEP_FAIL,
                                "a pending operation %s\nExecute it before the upgrade, or cancel "
                                "it: tandem gov cancel %.18s",
                                o->op.calls_council
                                    ? "calls the council or the TEE factor that the upgrade replaces"
-                                   : "changes the timelock's roles",
+                               : takes_entry ? "adds the entry of the hub that the upgrade adds"
+                                             : "changes the timelock's roles",
                                id);
     return o->moves_roles && o->phase == PHASE_PREPARATION ? warn_of(o, id) : TD_OK;
 }
@@ -98,9 +101,19 @@ static bool installs_other_code(const struct upgrading *u, struct td_bytes call)
         return false;
     if (abi_factory_upgrade_to_decode(&beacon, call))
         return u->survey.old_code && !td_addr_eq(&beacon.new_implementation, &u->to.chain_code);
-    return abi_proxy_admin_upgrade_and_call_decode(&is, call) &&
-           td_addr_eq(&is.proxy, &u->to.chain) &&
+    if (!abi_proxy_admin_upgrade_and_call_decode(&is, call))
+        return false;
+    if (td_addr_eq(&is.proxy, &u->to.bridge))
+        return u->survey.old_bridge && !td_addr_eq(&is.implementation, &u->to.bridge_code);
+    return td_addr_eq(&is.proxy, &u->to.chain) &&
            !td_addr_eq(&is.implementation, &u->to.chain_code);
+}
+
+static bool installs_bridge(const struct upgrading *u, struct td_bytes call)
+{
+    struct abi_proxy_admin_upgrade_and_call_args is;
+    return abi_proxy_admin_upgrade_and_call_decode(&is, call) && u->survey.old_bridge &&
+           td_addr_eq(&is.implementation, &u->to.bridge_code);
 }
 
 /* TD_E_EXISTS: u->step is a failure. */
@@ -115,7 +128,8 @@ static enum td_error on_call(void *ctx, const struct abi_timelock_call_scheduled
         err = check_operation(o);
         o->op = (struct other){.id = call->id};
     }
-    o->op.is_upgrade |= (o->moves_roles && td_addr_eq(target, &o->scheduler)) ||
+    o->op.is_upgrade |= installs_bridge(u, call->data) ||
+                        (o->moves_roles && td_addr_eq(target, &o->scheduler)) ||
                         (u->survey.old_council && td_addr_eq(target, &u->to.council));
     o->op.installs_other_code |= installs_other_code(u, call->data);
     o->op.calls_council |= u->survey.old_council && (td_addr_eq(target, &u->to.previous_council) ||

@@ -59,7 +59,7 @@ bool gov_show_successor(struct l1_session *s, const struct td_addr *registry)
     char text[TD_ADDR_TEXT_BYTES];
     struct abi_seat room[BFT_SIGNERS_MAX];
     struct abi_seat_list seats;
-    struct td_addr present, previous, gatekeeper;
+    struct td_addr present, previous, gatekeeper, penalties;
     struct node_l1_at at;
     bool known;
     if (!gov_head(s, &at) ||
@@ -73,8 +73,13 @@ bool gov_show_successor(struct l1_session *s, const struct td_addr *registry)
             s, NODE_EXIT_CHECK_FAILED,
             "%s is no successor of this chain's registry from `tandem gov new-registry`", text);
     if (!gov_call(s, registry, abi_registry_gatekeeper(&gatekeeper)) ||
-        !gov_call(s, registry, abi_registry_seats(&seats, L1_ABI_ROOM(room))))
+        !gov_call(s, registry, abi_registry_seats(&seats, L1_ABI_ROOM(room))) ||
+        !session_read_address(s, registry, abi_registry_penalties, &penalties))
         return false;
+    if (td_addr_is_zero(&penalties))
+        node_cli_warn(s->cli, s->err,
+                      "this successor is an earlier release's, without reductions and pools\n"
+                      "The factory creates newer ones after `tandem l1 upgrade`");
     session_say(s, "registry    %s", text);
     print_gatekeeper(s, &gatekeeper);
     for (size_t i = 0; i < seats.count; i++) {

@@ -1,7 +1,9 @@
 /* `tandem rewards` (settlement/contracts/chain/Rewards.sol).
  *
  *     finalized proof ─ distribute ─▶ a set's pot ─ collect ─▶ owed ─ claim ─▶ paid
- *                           ╰──────── the prover's part ────────╯ */
+ *                           ╰──────── the prover's part ────────╯
+ *
+ * Only the chain's present contract distributes.  Those that it has replaced still pay. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -17,18 +19,45 @@
 #define SET_ENTRY_BYTES 61u
 /* Each distribution is a transaction, and most pay others. */
 #define PROOFS_DEFAULT 32u
+/* Each switch takes the timelock's whole delay. */
+#define CONTRACTS_MAX 8u
 
 struct rewards {
     struct l1_session *s;
-    struct td_addr contract, registry, account;
+    uint32_t count, index;                   /* of the one that is being visited: */
+    struct td_addr contracts[CONTRACTS_MAX]; /* the present one first */
+    struct td_addr registry, account;
     json_t *owned;               /* by validator: whether `account` owns its stake */
     struct node_l1_fetch *fetch; /* made when a cursor is first needed */
 };
 
+static bool read_contracts(struct rewards *r)
+{
+    struct l1_session *s = r->s;
+    struct td_addr next;
+    bool has_next = gov_call(s, &s->chain, abi_chain_rewards(&next));
+    while (has_next && r->count < CONTRACTS_MAX) {
+        const struct td_addr *contract = &r->contracts[r->count];
+        r->contracts[r->count++] = next;
+        if (!session_try_call(s, s->l1, L1_LATEST, contract,
+                              abi_rewards_previous(s->chain_id, &next), &has_next))
+            return false;
+        has_next = has_next && !td_addr_is_zero(&next);
+        for (uint32_t i = 0; i < r->count && has_next; i++) /* a chain can return to one */
+            has_next = !td_addr_eq(&next, &r->contracts[i]);
+    }
+    return r->count > 0;
+}
+
+static const struct td_addr *visited(const struct rewards *r)
+{
+    return &r->contracts[r->index];
+}
+
 static bool open_rewards(struct rewards *r, struct l1_session *s, const struct td_addr *account)
 {
     *r = (struct rewards){.s = s, .account = *account, .owned = json_object()};
-    return session_need_contract(s) && gov_call(s, &s->chain, abi_chain_rewards(&r->contract)) &&
+    return session_need_contract(s) && read_contracts(r) &&
            gov_call(s, &s->chain, abi_chain_registry(&r->registry));
 }
 
@@ -38,9 +67,15 @@ static void close_rewards(struct rewards *r)
     node_l1_fetch_free(r->fetch);
 }
 
+static bool add(struct rewards *r, struct td_wei *sum, const struct td_wei *amount)
+{
+    return td_wei_add(sum, sum, amount) == TD_OK ||
+           session_fail(r->s, NODE_EXIT_CHECK_FAILED, "L1 reports impossible amounts");
+}
+
 static bool read_owed(struct rewards *r, struct td_wei *out)
 {
-    return gov_call(r->s, &r->contract, abi_rewards_owed(r->account, out));
+    return gov_call(r->s, visited(r), abi_rewards_owed(r->account, out));
 }
 
 /* ---- proofs */
@@ -54,7 +89,7 @@ static bool read_proof(struct rewards *r, struct abi_proof *out, uint64_t index)
 static bool read_undistributed(struct rewards *r, uint64_t *next, uint64_t *count)
 {
     struct abi_chain_proofs_result proofs;
-    if (!gov_call(r->s, &r->contract, abi_rewards_next_proof(r->s->chain_id, next)) ||
+    if (!gov_call(r->s, &r->contracts[0], abi_rewards_next_proof(r->s->chain_id, next)) ||
         !gov_call(r->s, &r->s->chain, abi_chain_proofs(&proofs)))
         return false;
     uint64_t low = *next, high = proofs.count;
@@ -134,7 +169,7 @@ static bool distribute(struct rewards *r, uint64_t limit)
                     count - limit);
     for (; next < end; next++) {
         char name[48];
-        struct session_step step = {.name = name, .preparatory = true, .call.to = r->contract};
+        struct session_step step = {.name = name, .preparatory = true, .call.to = r->contracts[0]};
         struct td_writer w;
         struct abi_proof proof;
         snprintf(name, sizeof name, "distribution of proof %" PRIu64, next);
@@ -184,12 +219,21 @@ static bool read_members(struct rewards *r, uint8_t *code, size_t cap, size_t *c
     return true;
 }
 
+/* A step's name is unique in the command. */
+static void qualify(const struct rewards *r, char *name, size_t cap)
+{
+    const size_t len = strlen(name);
+    if (r->index > 0)
+        snprintf(name + len, cap - len, " (old %" PRIu32 ")", r->index);
+}
+
 static bool collect(struct rewards *r, uint64_t set, size_t member)
 {
     char name[56];
-    struct session_step step = {.name = name, .preparatory = true, .call.to = r->contract};
+    struct session_step step = {.name = name, .preparatory = true, .call.to = *visited(r)};
     struct td_writer w;
     snprintf(name, sizeof name, "share %zu of set %" PRIu64, member, set);
+    qualify(r, name, sizeof name);
     td_writer_init(&w, r->s->calldata, sizeof r->s->calldata);
     abi_rewards_collect(&w, r->s->chain_id, td_wei_of_u64(set), td_wei_of_u64(member));
     step.call.data = td_bytes_of(r->s->calldata, w.len);
@@ -203,7 +247,7 @@ static bool visit_set(struct rewards *r, struct td_wei *sum, uint64_t set, bool 
     const struct td_wei number = td_wei_of_u64(set);
     struct td_wei amount;
     size_t count = 0;
-    if (!gov_call(r->s, &r->contract, abi_rewards_earned(r->s->chain_id, number, &amount)) ||
+    if (!gov_call(r->s, visited(r), abi_rewards_earned(r->s->chain_id, number, &amount)) ||
         (!td_wei_is_zero(&amount) && !read_members(r, code, sizeof code, &count, set)))
         return false;
     for (size_t i = 0; i < count; i++) {
@@ -214,12 +258,11 @@ static bool visit_set(struct rewards *r, struct td_wei *sum, uint64_t set, bool 
             return false;
         if (!own)
             continue;
-        if (!gov_call(r->s, &r->contract,
+        if (!gov_call(r->s, visited(r),
                       abi_rewards_share(r->s->chain_id, number, td_wei_of_u64(i), &amount)))
             return false;
-        if (td_wei_add(sum, sum, &amount) != TD_OK)
-            return session_fail(r->s, NODE_EXIT_CHECK_FAILED, "L1 reports impossible shares");
-        if (collecting && !td_wei_is_zero(&amount) && !collect(r, set, i))
+        if (!add(r, sum, &amount) ||
+            (collecting && !td_wei_is_zero(&amount) && !collect(r, set, i)))
             return false;
     }
     return true;
@@ -241,6 +284,19 @@ static bool visit_shares(struct rewards *r, struct td_wei *sum, bool collecting)
 
 /* ---- the commands */
 
+/* Of all contracts together. */
+static bool read_sums(struct rewards *r, struct td_wei *owed, struct td_wei *shares)
+{
+    *owed = *shares = td_wei_of_u64(0);
+    for (r->index = 0; r->index < r->count; r->index++) {
+        struct td_wei own, uncollected;
+        if (!read_owed(r, &own) || !visit_shares(r, &uncollected, false) || !add(r, owed, &own) ||
+            !add(r, shares, &uncollected))
+            return false;
+    }
+    return true;
+}
+
 bool gov_rewards_show(struct l1_session *s)
 {
     char text[NODE_AMOUNT_TEXT_BYTES];
@@ -252,8 +308,8 @@ bool gov_rewards_show(struct l1_session *s)
     if ((named == NULL && !session_load_key(s)) ||
         !session_address_option(s, "ADDRESS", named, &account))
         return false;
-    const bool good = open_rewards(&r, s, &account) && read_owed(&r, &owed) &&
-                      visit_shares(&r, &shares, false) && read_undistributed(&r, &next, &count);
+    const bool good = open_rewards(&r, s, &account) && read_sums(&r, &owed, &shares) &&
+                      read_undistributed(&r, &next, &count);
     close_rewards(&r);
     if (!good)
         return false;
@@ -281,9 +337,51 @@ static bool read_claimed(struct rewards *r, struct td_wei *out, const struct td_
         if (!session_retry(r->s, r->s->l1))
             return false;
     while (l1_logs_next(&logs, &log))
-        if (td_addr_eq(&log.contract, &r->contract) && abi_rewards_claimed_event(&claimed, &log))
+        if (td_addr_eq(&log.contract, visited(r)) && abi_rewards_claimed_event(&claimed, &log))
             *out = claimed.amount;
     l1_logs_free(&logs);
+    return true;
+}
+
+/* Of the visited contract.  Adds to *paid, and sets *sent if there was anything. */
+static bool claim_one(struct rewards *r, const struct td_addr *to, struct session_step *step,
+                      bool started, struct td_wei *paid, bool *sent)
+{
+    struct l1_session *s = r->s;
+    const bool is_cold = s->cold.file != NULL;
+    struct td_wei amount = td_wei_of_u64(0), shares;
+    struct td_writer w;
+    if (!started && (!visit_shares(r, &shares, true) || !read_owed(r, &amount)))
+        return false;
+    if (!started && td_wei_is_zero(&amount) && (!is_cold || td_wei_is_zero(&shares)))
+        return true;
+    td_writer_init(&w, s->calldata, sizeof s->calldata);
+    abi_rewards_claim(&w, *to);
+    step->call = (struct l1_call){.to = *visited(r), .data = td_bytes_of(s->calldata, w.len)};
+    step->preparatory = is_cold; /* the file takes the other contracts' calls too */
+    *sent = true;
+    if (!session_send(s, step) ||
+        (!is_cold && (!read_claimed(r, &amount, &step->tx) || !add(r, paid, &amount))))
+        return false;
+    if (started) {
+        session_put_hash(s->result, "resumed", &step->tx);
+        node_cli_warn(s->cli, s->err,
+                      "nothing new is claimed: that is the claim of an earlier run, which has "
+                      "not reported it\nRun this again for what has been earned since");
+    }
+    return true;
+}
+
+static bool warn_of_undistributed(struct rewards *r)
+{
+    uint64_t next, waiting;
+    if (!read_undistributed(r, &next, &waiting))
+        return false;
+    if (waiting > 0)
+        node_cli_warn(r->s->cli, r->s->err,
+                      "the fees of %" PRIu64 " settled proofs are not distributed yet\n`tandem "
+                      "settle` does that, or `tandem rewards claim` with any account's key",
+                      waiting);
     return true;
 }
 
@@ -291,44 +389,35 @@ static bool claim(struct rewards *r, const struct td_addr *to, uint64_t proofs)
 {
     struct l1_session *s = r->s;
     char text[NODE_AMOUNT_TEXT_BYTES], address[TD_ADDR_TEXT_BYTES];
-    struct session_step step = {.name = "claim", .call.to = r->contract};
-    struct td_wei amount = td_wei_of_u64(0), shares;
-    struct td_writer w;
-    bool started;
-    td_addr_print(address, to);
-    if (!session_begin(s, "rewards claim %s", address) || !session_started(s, &step, &started))
-        return false;
-    /* A proof that cannot be distributed fails the command, but must not hold back what is owed. */
+    struct td_wei paid = td_wei_of_u64(0);
     const bool is_cold = s->cold.file != NULL; /* `tandem settle` distributes too */
-    const bool distributed = started || is_cold || distribute(r, proofs);
-    uint64_t next, waiting = 0;
-    if (is_cold && !read_undistributed(r, &next, &waiting))
+    bool distributed = true, sent = false;
+    td_addr_print(address, to);
+    if (!session_begin(s, "rewards claim %s", address) || (is_cold && !warn_of_undistributed(r)))
         return false;
-    if (waiting > 0)
-        node_cli_warn(s->cli, s->err,
-                      "the fees of %" PRIu64 " settled proofs are not distributed yet\n`tandem "
-                      "settle` does that, or `tandem rewards claim` with any account's key",
-                      waiting);
-    if (!started && (!visit_shares(r, &shares, true) || !read_owed(r, &amount)))
-        return false;
-    if (started || !td_wei_is_zero(&amount) || (is_cold && !td_wei_is_zero(&shares))) {
-        td_writer_init(&w, s->calldata, sizeof s->calldata);
-        abi_rewards_claim(&w, *to);
-        step.call.data = td_bytes_of(s->calldata, w.len);
-        if (!session_send(s, &step) || !read_claimed(r, &amount, &step.tx))
+    /* The present one first: a replaced one may obey the freeze of a replaced council. */
+    for (r->index = 0; r->index < r->count; r->index++) {
+        char name[32] = "claim";
+        struct session_step step = {.name = name};
+        bool started;
+        qualify(r, name, sizeof name);
+        if (!session_started(s, &step, &started))
             return false;
-        session_say(s, "paid %s to %s", session_ether_print(text, &amount), address);
-        if (started) {
-            session_put_hash(s->result, "resumed", &step.tx);
-            node_cli_warn(s->cli, s->err,
-                          "nothing new is claimed: that is the claim of an earlier run, which has "
-                          "not reported it\nRun this again for what has been earned since");
-        }
-    } else {
-        session_say(s, "nothing is owed to this account");
+        /* A proof that cannot be distributed fails the command, but must not hold back what is
+         * owed. */
+        if (r->index == 0 && !started && !is_cold)
+            distributed = distribute(r, proofs);
+        if (!claim_one(r, to, &step, started, &paid, &sent))
+            return false;
     }
+    if (sent && is_cold)
+        return true;
+    if (sent)
+        session_say(s, "paid %s to %s", session_ether_print(text, &paid), address);
+    else
+        session_say(s, "nothing is owed to this account");
     session_end(s);
-    session_put_amount(s->result, "claimed", &amount);
+    session_put_amount(s->result, "claimed", &paid);
     return distributed;
 }
 

@@ -10,6 +10,7 @@
 #include "cli/governance/governance_internal.h"
 #include "home/argument.h"
 #include "home/home.h"
+#include "l1/deploy/factory.h"
 #include "l1/deploy/genesis_file.h"
 #include "l1/deploy/hub.h"
 #include "settlement/client/revert.h"
@@ -128,6 +129,25 @@ static bool put_successor(struct l1_session *s, struct call *call)
         return false;
     abi_chain_replace_registry(&call->w, registry);
     return gov_show_successor(s, &registry);
+}
+
+/* To the contract that the factory gives new chains. */
+static bool put_rewards(struct l1_session *s, struct call *call)
+{
+    struct td_addr factory, present, successor, pools;
+    struct node_l1_at at;
+    if (!gov_head(s, &at) || !gov_answered(s, node_l1_read_hub_owner(&at, &s->chain, &factory)) ||
+        !gov_call(s, &s->chain, abi_chain_rewards(&present)) ||
+        !session_read_address(s, &factory, abi_factory_rewards, &successor) ||
+        !session_read_address(s, &successor, abi_rewards_pools, &pools))
+        return false;
+    if (td_addr_is_zero(&pools))
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "the deployment's factory names no newer rewards contract\n"
+                            "It gets one from `tandem l1 upgrade`");
+    abi_bridge_switch_rewards(&call->w, s->chain_id, successor);
+    return !td_addr_eq(&present, &successor) ||
+           session_fail(s, NODE_EXIT_CHECK_FAILED, "this chain has the newest rewards contract");
 }
 
 /* The council would refuse a wrong list too, but only after the delay. */
@@ -288,6 +308,7 @@ static const struct kind {
     {"set-gatekeeper", " GATEKEEPER", 1, abi_chain_registry, put_gatekeeper},
     {"reset-registry", " GATEKEEPER SEATS", 2, abi_chain_registry, put_reset},
     {"replace-registry", " REGISTRY", 1, NULL, put_successor},
+    {"switch-rewards", "", 0, abi_chain_bridge, put_rewards},
     {"set-committee", " MEMBERS", 1, NULL, put_committee},
     {"set-volition-committee", " MEMBERS", 1, NULL, put_volition_committee},
     {"set-capacity", " UNITS", 1, NULL, put_capacity},

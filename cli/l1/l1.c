@@ -152,6 +152,8 @@ static const struct {
     {"register", "  --registry ADDR   as `tandem l1 account` names it to who deploys\n"
                  "  --owner ADDR      whose the stake is\n"},
     {"upgrade",
+     "  --keep-rewards    upgrade: this chain keeps its rewards contract, without refunds and "
+     "pools\n"
      "  --wait            upgrade: also wait for the timelock, and until L1 cannot undo it\n"
      "  " L1_UNSIGNED_USAGE "  upgrade: write the call of that proposer to FILE;\n"
      "                    the sender still pays for what anybody may send\n"},
@@ -249,6 +251,7 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
         {.name = "--test-token", .seen = &c->choices.test_token},
         {.name = "--registry", .value = &c->registry},
         {.name = "--owner", .value = &c->owner},
+        {.name = "--keep-rewards", .seen = &c->keep_rewards},
         {.name = "--wait", .seen = &c->wait},
         {.name = "--provisional", .seen = &c->provisional},
         {.name = "--proofs", .value = &c->choices.proofs},

@@ -52,6 +52,7 @@ int l1_upgrade(struct l1_command *c)
                                       .sender = c->sender,
                                       .cold = c->cold.file != NULL ? &c->cold : NULL,
                                       .names_capacity = c->choices.capacity != NULL,
+                                      .keeps_rewards = c->keep_rewards,
                                       .wait = c->wait,
                                       .find_contracts = find_contracts,
                                       .ctx = c});

@@ -15,7 +15,7 @@ struct l1_command {
     const char *url, *sender, *contracts, *source, *governor, *unit, *gift, *owner, *registry;
     struct node_l1_choice_flags choices;
     const char *deposit, *deposit_for, *load;
-    bool upgrade, wait, dry_run, no_council, open, provisional, trust_recipient;
+    bool upgrade, wait, dry_run, no_council, open, provisional, trust_recipient, keep_rewards;
     struct plonk_key wrap_key;
     bool by_factory;          /* the command is `tandem chain create` */
     const char *genesis_file; /* NULL: the home's */

@@ -162,6 +162,7 @@ static void read_addresses(struct verifying *v)
     is->bridge_code = verify_proxy_slot(v, &is->bridge, "implementation");
     is->rewards = verify_address(v, &is->chain, abi_chain_rewards);
     is->l2_code = verify_address(v, &is->bridge, abi_bridge_l2_code);
+    (void)verify_note_rewards(v, &is->rewards);
     verify_read_factory(v);
 }
 
@@ -261,7 +262,7 @@ static void check_genesis(struct verifying *v)
 
 /* ---- owners */
 
-static void expect_address(struct verifying *v, const char *what, struct td_addr is,
+void verify_expect_address(struct verifying *v, const char *what, struct td_addr is,
                            const char *whose, const struct td_addr *wanted)
 {
     if (!td_addr_eq(&is, wanted))
@@ -272,7 +273,8 @@ static void expect_address(struct verifying *v, const char *what, struct td_addr
 static void expect_timelock(struct verifying *v, const char *what, const struct td_addr *contract,
                             struct l1_view (*getter)(struct td_addr *out))
 {
-    expect_address(v, what, verify_address(v, contract, getter), "the timelock", &v->is.timelock);
+    verify_expect_address(v, what, verify_address(v, contract, getter), "the timelock",
+                          &v->is.timelock);
 }
 
 static void check_proxy_owner(struct verifying *v, const char *what, const struct td_addr *proxy)
@@ -298,7 +300,6 @@ static void check_council_proxy(struct verifying *v)
 static void check_new_owners(struct verifying *v)
 {
     const struct node_l1_addresses *is = &v->is;
-    const struct td_addr first_council = node_l1_lineage_oldest(&v->councils);
     if (!td_addr_is_zero(&is->council_code))
         check_council_proxy(v);
     check_proxy_owner(v, "the owner of the bridge's proxy", &is->bridge);
@@ -307,34 +308,29 @@ static void check_new_owners(struct verifying *v)
         expect_timelock(v, i == 0 ? "the council's governor" : "a replaced council's governor",
                         &v->councils.items[i], abi_council_governor);
     expect_timelock(v, "the registry's governor", &is->registry, abi_registry_governor);
-    expect_address(v, "the registry's predecessor",
-                   verify_address(v, &v->first_registry, abi_registry_previous), "the chain's",
-                   &is->previous_registry);
-    expect_address(v, "the bridge's council", verify_address(v, &is->bridge, abi_bridge_council),
-                   "the chain's", &is->council);
-    expect_address(v, "the bridge's message hub",
-                   verify_address(v, &is->bridge, abi_bridge_message_hub), "the chain's",
-                   &is->message_hub);
-    expect_address(v, "the council of Rewards",
-                   verify_address(v, &is->rewards, abi_rewards_council), "the chain's",
-                   &first_council);
+    verify_expect_address(v, "the registry's predecessor",
+                          verify_address(v, &v->first_registry, abi_registry_previous),
+                          "the chain's", &is->previous_registry);
+    verify_expect_address(v, "the bridge's council",
+                          verify_address(v, &is->bridge, abi_bridge_council), "the chain's",
+                          &is->council);
+    verify_expect_address(v, "the bridge's message hub",
+                          verify_address(v, &is->bridge, abi_bridge_message_hub), "the chain's",
+                          &is->message_hub);
     if (!td_addr_is_zero(&is->scheduler)) {
-        expect_address(v, "the council's verifier hub",
-                       verify_address(v, &is->council, abi_council_verifier_hub), "the chain's",
-                       &is->verifier_hub);
-        expect_address(v, "the council's message hub",
-                       verify_address(v, &is->council, abi_council_message_hub), "the chain's",
-                       &is->message_hub);
+        verify_expect_address(v, "the council's verifier hub",
+                              verify_address(v, &is->council, abi_council_verifier_hub),
+                              "the chain's", &is->verifier_hub);
+        verify_expect_address(v, "the council's message hub",
+                              verify_address(v, &is->council, abi_council_message_hub),
+                              "the chain's", &is->message_hub);
     }
-    expect_address(v, "the message hub of Rewards",
-                   verify_address(v, &is->rewards, abi_rewards_message_hub), "the chain's",
-                   &is->message_hub);
-    expect_address(v, "the bridge of Rewards", verify_address(v, &is->rewards, abi_rewards_bridge),
-                   "the chain's", &is->bridge);
+    for (uint32_t i = 0; i < v->rewards_count; i++)
+        verify_rewards_peers(v, &v->rewards[i]);
     if (!td_addr_is_zero(&is->previous_registry))
-        expect_address(v, "the previous registry's chain",
-                       verify_address(v, &is->previous_registry, abi_registry_chain), "this one,",
-                       &is->chain);
+        verify_expect_address(v, "the previous registry's chain",
+                              verify_address(v, &is->previous_registry, abi_registry_chain),
+                              "this one,", &is->chain);
 }
 
 static void check_owners(struct verifying *v)
@@ -346,14 +342,16 @@ static void check_owners(struct verifying *v)
     expect_timelock(v, "the verifier hub's owner", &is->verifier_hub, abi_verifier_hub_owner);
     const struct td_addr hub_owner = verify_address(v, &is->message_hub, abi_message_hub_owner);
     if (td_addr_is_zero(&is->factory) || !td_addr_eq(&hub_owner, &is->factory))
-        expect_address(v, "the message hub's owner", hub_owner, "the timelock", &is->timelock);
+        verify_expect_address(v, "the message hub's owner", hub_owner, "the timelock",
+                              &is->timelock);
     verify_factory_owners(v);
     if (!v->by_factory)
         check_proxy_owner(v, "the owner of the chain's proxy", &is->chain);
-    expect_address(v, "the message hub's contract for this chain id", enrolled, "this one,",
-                   &is->chain);
-    expect_address(v, "the registry's chain", verify_address(v, &is->registry, abi_registry_chain),
-                   "this one,", &is->chain);
+    verify_expect_address(v, "the message hub's contract for this chain id", enrolled, "this one,",
+                          &is->chain);
+    verify_expect_address(v, "the registry's chain",
+                          verify_address(v, &is->registry, abi_registry_chain), "this one,",
+                          &is->chain);
     if (v->upgraded)
         check_new_owners(v);
     verify_pass(v, "the timelock %s owns and governs everything", verify_name(v, &is->timelock));

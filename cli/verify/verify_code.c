@@ -99,12 +99,12 @@ static enum node_l1_release check_implementation(struct verifying *v, enum node_
     return code.release;
 }
 
-bool verify_has_child(struct verifying *v, const struct td_addr *parent,
+bool verify_has_child(struct verifying *v, const struct td_addr *parent, uint64_t nonce,
                       struct l1_view (*getter)(struct td_addr *out), const char *name)
 {
     const struct td_addr named = verify_address(v, parent, getter);
     struct td_addr child;
-    node_l1_created(&child, parent, 1);
+    node_l1_created(&child, parent, nonce);
     return td_addr_eq(&named, &child) && verify_is(v, &child, name);
 }
 
@@ -113,7 +113,10 @@ enum node_l1_release verify_registry_release(struct verifying *v, const struct t
     const enum node_l1_release release = verify_identify(v, code, "Registry").release;
     return node_l1_has_bridge(release) &&
                    (!node_l1_has_evidence_verifier(release) ||
-                    verify_has_child(v, code, abi_registry_evidence_verifier, "EvidenceVerifier"))
+                    verify_has_child(v, code, 1, abi_registry_evidence_verifier,
+                                     "EvidenceVerifier")) &&
+                   (!node_l1_has_pools(release) ||
+                    verify_has_child(v, code, 2, abi_registry_penalties, "Penalties"))
                ? release
                : NODE_L1_UNKNOWN_CODE;
 }
@@ -129,6 +132,11 @@ static void check_registry(struct verifying *v)
         verify_report_unknown(v, &code, "Registry");
     else if (td_addr_eq(&v->first_registry, &v->is.registry))
         verify_warn_of_registry(v, release);
+    const struct td_addr penalties = verify_address(v, &v->is.registry, abi_registry_penalties);
+    if (td_addr_is_zero(&penalties))
+        verify_report(v, NODE_L1_PASSED,
+                      "the registry is an earlier release's: no reductions and no pools, and a "
+                      "double signer loses all");
 }
 
 /* Anybody could call the initializer of a proxy that was created without it. */
@@ -158,17 +166,20 @@ static void check_council_behind_proxy(struct verifying *v)
         verify_report_unknown(v, &is->scheduler, "Scheduler");
 }
 
-/* The replaced ones stay in use: by Rewards, and by the scheduler for what has been executed. */
+/* The replaced ones stay in use: by an earlier Rewards, and by the scheduler for what has been
+ * executed. */
 static void check_councils(struct verifying *v)
 {
-    enum node_l1_release oldest = NODE_L1_UNKNOWN_CODE;
+    const struct td_addr obeyed = verify_address(v, &v->is.rewards, abi_rewards_council);
     if (td_addr_is_zero(&v->is.council_code))
         verify_warn_of_council(v, verify_old_council(v, &v->is.council));
     else
         check_council_behind_proxy(v);
-    for (uint32_t i = 1; i < v->councils.count; i++)
-        oldest = verify_old_council(v, &v->councils.items[i]);
-    verify_warn_of_rewards(v, oldest);
+    for (uint32_t i = 1; i < v->councils.count; i++) {
+        const enum node_l1_release release = verify_old_council(v, &v->councils.items[i]);
+        if (td_addr_eq(&v->councils.items[i], &obeyed))
+            verify_warn_of_rewards(v, release);
+    }
 }
 
 static void check_new_code(struct verifying *v)
@@ -182,7 +193,8 @@ static void check_new_code(struct verifying *v)
     expect(v, &is->genesis_files, "GenesisFiles");
     check_proxy(v, &is->bridge);
     verify_warn_of_bridge(v, check_implementation(v, NODE_L1_BRIDGE, &is->bridge_code));
-    expect(v, &is->rewards, "Rewards");
+    for (uint32_t i = 0; i < v->rewards_count; i++)
+        verify_rewards_code(v, &v->rewards[i]);
     expect(v, &is->l2_code, "L2Code");
     verify_factory_code(v);
 }

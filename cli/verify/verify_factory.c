@@ -23,6 +23,11 @@ void verify_read_factory(struct verifying *v)
         is->factory = owner;
     else
         verify_lineage(v, &is->factory, &v->factories);
+    for (uint32_t i = 0; i < v->factories.count; i++) {
+        const struct td_addr rewards =
+            verify_address(v, &v->factories.items[i], abi_factory_rewards);
+        (void)verify_note_rewards(v, &rewards);
+    }
     bool succeeds = true;
     for (uint32_t i = 0; i < SUCCESSORS_MAX && succeeds; i++) {
         succeeds = false;
@@ -105,8 +110,7 @@ static void check_owners(struct verifying *v, const struct td_addr *factory)
     } links[] = {{abi_factory_owner(&there), &is->timelock},
                  {abi_factory_governor(&there), &is->timelock},
                  {abi_factory_message_hub(&there), &is->message_hub},
-                 {abi_factory_bridge(&there), &is->bridge},
-                 {abi_factory_rewards(&there), &is->rewards}};
+                 {abi_factory_bridge(&there), &is->bridge}};
     for (size_t i = 0; i < sizeof links / sizeof links[0]; i++) {
         verify_view(v, factory, links[i].view);
         if (!td_addr_eq(&there, links[i].wanted))

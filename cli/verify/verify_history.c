@@ -334,6 +334,18 @@ static enum td_error on_enrolled(struct node_l1_search *s, const struct l1_log *
     return TD_OK;
 }
 
+static enum td_error on_switch(struct node_l1_search *s, const struct l1_log *log)
+{
+    struct verifying *v = ((struct history *)s)->v;
+    struct abi_bridge_rewards_switched_event e;
+    if (abi_bridge_rewards_switched_event(&e, log) && e.chain_id == v->c->genesis->chain_id &&
+        verify_note_rewards(v, &e.previous)) {
+        verify_rewards_code(v, &e.previous);
+        verify_rewards_peers(v, &e.previous);
+    }
+    return TD_OK;
+}
+
 struct start {
     struct history history;
     uint64_t block, index; /* of the event that opened epoch 0 */
@@ -387,6 +399,9 @@ void verify_check_history(struct verifying *v)
     if (!v->has_history || v->err != TD_OK)
         return;
     verify_begin(v, "history");
+    if (v->upgraded)
+        search(&(struct history){.v = v}, &v->is.bridge, v->at.head.number, on_switch,
+               &ABI_BRIDGE_REWARDS_SWITCHED_EVENT, NULL);
     verify_check_origins(v);
     check_founding_stake(v);
     if (!td_addr_is_zero(&v->is.scheduler))

@@ -12,6 +12,7 @@
 #include "l1/deploy/release.h"
 
 #define VERIFY_ENTRIES_MAX 64u
+#define VERIFY_REWARDS_MAX (2u * NODE_L1_LINEAGE_MAX)
 
 struct verifying {
     const struct node_l1_verify *c;
@@ -21,6 +22,9 @@ struct verifying {
     enum node_l1_release release; /* of the chain's code */
     bool upgraded;                /* the chain has a bridge and a council */
     struct node_l1_lineage councils, factories;
+    /* is.rewards first, then those of the factories, and with history the chain's earlier ones. */
+    uint32_t rewards_count;
+    struct td_addr rewards[VERIFY_REWARDS_MAX];
     bool by_factory; /* `beacon` created the chain */
     struct td_addr beacon;
     struct td_addr first_registry; /* is.registry, or the oldest one that it succeeds */
@@ -53,6 +57,9 @@ verify_report(struct verifying *v, enum node_l1_verdict is, const char *format, 
 /* Reported only if the check had no finding. */
 __attribute__((format(printf, 2, 3))) void verify_pass(struct verifying *v, const char *format,
                                                        ...);
+/* A failure, unless `is` is `wanted`. */
+void verify_expect_address(struct verifying *v, const char *what, struct td_addr is,
+                           const char *whose, const struct td_addr *wanted);
 /* For one message: it lasts for four calls. */
 const char *verify_name(struct verifying *v, const struct td_addr *address);
 
@@ -82,14 +89,14 @@ struct node_l1_code verify_identify(struct verifying *v, const struct td_addr *c
 bool verify_is(struct verifying *v, const struct td_addr *contract, const char *name);
 /* The failure for a contract that has no release's code. */
 void verify_report_unknown(struct verifying *v, const struct td_addr *contract, const char *name);
-/* Whether `getter` names the first contract that `parent` has created, and that is a NAME. */
-bool verify_has_child(struct verifying *v, const struct td_addr *parent,
+/* Whether `getter` names what `parent` has created with that nonce, and that is a NAME. */
+bool verify_has_child(struct verifying *v, const struct td_addr *parent, uint64_t nonce,
                       struct l1_view (*getter)(struct td_addr *out), const char *name);
 /* Whether it is a TransparentUpgradeableProxy that obeys the ProxyAdmin which it has created. */
 bool verify_is_proxy(struct verifying *v, const struct td_addr *proxy);
 struct node_l1_code verify_release(struct verifying *v, enum node_l1_proxied kind,
                                    const struct td_addr *implementation);
-/* Of a registry for a chain with a bridge, and of the contract that it has created. */
+/* Of a registry for a chain with a bridge, and of the contracts that it has created. */
 enum node_l1_release verify_registry_release(struct verifying *v, const struct td_addr *code);
 void verify_note_entry(struct verifying *v, uint64_t entry);
 void verify_check_code(struct verifying *v);
@@ -106,6 +113,14 @@ void verify_read_factory(struct verifying *v);
 void verify_factory_code(struct verifying *v);
 void verify_factory_owners(struct verifying *v);
 void verify_factory_delays(struct verifying *v);
+
+/* ---- verify_rewards.c.  Each adds to the check under way. */
+
+/* Whether it is new in v->rewards. */
+bool verify_note_rewards(struct verifying *v, const struct td_addr *rewards);
+/* With the contracts that it has created. */
+void verify_rewards_code(struct verifying *v, const struct td_addr *rewards);
+void verify_rewards_peers(struct verifying *v, const struct td_addr *rewards);
 
 /* ---- verify_tee.c */
 

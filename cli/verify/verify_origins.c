@@ -8,7 +8,7 @@
 
 /* A deployment creates its contracts within a dozen blocks, unless it is interrupted. */
 #define CREATION_BLOCKS_MAX 512u
-#define CONTRACTS_MAX (10u + 2u * NODE_L1_LINEAGE_MAX + VERIFY_ENTRIES_MAX)
+#define CONTRACTS_MAX (10u + 3u * NODE_L1_LINEAGE_MAX + VERIFY_REWARDS_MAX + VERIFY_ENTRIES_MAX)
 
 static const char PROXY[] = "TransparentUpgradeableProxy";
 
@@ -78,6 +78,11 @@ static void want_factories(struct origins *o)
             v, factory, NODE_L1_CHAIN, v->by_factory && i + 1u == v->factories.count);
         want_unless_upgraded(o, (struct node_l1_origin){NODE_L1_STATEFUL_FACTORY, *factory, first},
                              "ChainFactory");
+        /* Its clones share the Penalties that this registry has created, which has storage. */
+        const struct td_addr registry = verify_address(v, factory, abi_factory_registry_code);
+        const struct td_addr penalties = verify_address(v, &registry, abi_registry_penalties);
+        if (!td_addr_is_zero(&penalties))
+            want_plain(o, NODE_L1_STATEFUL_REGISTRY, &registry, "Registry");
     }
 }
 
@@ -130,7 +135,8 @@ static void want_all(struct origins *o)
     want_factories(o);
     want_councils(o);
     want_proxy(o, NODE_L1_STATEFUL_BRIDGE, NODE_L1_BRIDGE, &is->bridge);
-    want_plain(o, NODE_L1_STATEFUL_REWARDS, &is->rewards, "Rewards");
+    for (uint32_t i = 0; i < v->rewards_count; i++)
+        want_plain(o, NODE_L1_STATEFUL_REWARDS, &v->rewards[i], "Rewards");
     want_verifiers(o);
 }
 

@@ -21,6 +21,7 @@ static const struct function {
     const char *text;
 } FUNCTIONS[] = {
     {&ABI_BRIDGE_DECLARE, "declare that chain $0 began with $1e, and that $2 pays its rewards"},
+    {&ABI_BRIDGE_SWITCH_REWARDS, "let $1 take the fees of chain $0, and pay its rewards"},
     {&ABI_BRIDGE_UPGRADE_L2_BRIDGE,
      "replace the code of chain $0's L2 bridge by that of $1, with code hash $2"},
     {&ABI_CHAIN_CLOSE_ERA, "stop commits until a new era starts"},

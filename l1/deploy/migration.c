@@ -152,7 +152,10 @@ static bool installs(const struct node_l1_operation *call, const struct node_l1_
     if (abi_factory_upgrade_to_decode(&beacon, td_bytes_of(call->data, call->len)))
         return td_addr_eq(&beacon.new_implementation, &to->chain_code);
     return abi_proxy_admin_upgrade_and_call_decode(&is, td_bytes_of(call->data, call->len)) &&
-           td_addr_eq(&is.proxy, &to->chain) && td_addr_eq(&is.implementation, &to->chain_code);
+           ((td_addr_eq(&is.proxy, &to->chain) &&
+             td_addr_eq(&is.implementation, &to->chain_code)) ||
+            (td_addr_eq(&is.proxy, &to->bridge) &&
+             td_addr_eq(&is.implementation, &to->bridge_code)));
 }
 
 /* An operation's events follow one another, and its id vouches for what is read from them. */

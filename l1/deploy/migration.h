@@ -1,6 +1,6 @@
 /* The one timelock operation that takes a deployment to this release's contracts.  Its calls come
  * from the table in cli/deploy/legacy/table.c, and it ends with what was chosen: the kind of proof,
- * stage 2, and the capacity of one chain.
+ * stage 2, and the rewards and capacity of one chain.
  *
  * It has no value, predecessor or salt, so the same choices give everybody the same operation.
  * Source: scheduleBatch of OpenZeppelin's TimelockController.  Errors of reading are those of
@@ -12,8 +12,8 @@
 #include "l1/deploy/plan.h"
 
 /* Beside proxies and grants: at most five calls for the guest, five for council, TEE factor and
- * factory, four for the scheduler, two for a migration, and eight for the choices. */
-#define NODE_L1_MIGRATION_CALLS (NODE_L1_OUTDATED_MAX + 2u * NODE_L1_GRANTS_MAX + 24u)
+ * factory, four for the scheduler, two for a migration, and nine for the choices. */
+#define NODE_L1_MIGRATION_CALLS (NODE_L1_OUTDATED_MAX + 2u * NODE_L1_GRANTS_MAX + 25u)
 /* Of scheduleBatch: nine words, and for each call a target, a value, an offset, a length and
  * padding. */
 #define NODE_L1_MIGRATION_BYTES                                                                    \

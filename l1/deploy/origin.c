@@ -77,8 +77,9 @@ static void put_rewards(struct tracing *t, struct td_writer *w, enum node_l1_rel
 /* It begins open, whoever its gatekeeper is by now. */
 static void put_registry(struct tracing *t, struct td_writer *w, enum node_l1_release release)
 {
-    if (!node_l1_has_bridge(release) || node_l1_has_evidence_verifier(release))
-        return; /* no upgrade gives a chain one of these */
+    if (!node_l1_has_bridge(release) ||
+        (node_l1_has_evidence_verifier(release) && !node_l1_has_pools(release)))
+        return; /* an upgrade creates one of these only to be cloned, and no storage of it counts */
     struct abi_registry_config c = {.chain = address(t, abi_registry_chain),
                                     .governor = address(t, abi_registry_governor),
                                     .previous = address(t, abi_registry_previous)};

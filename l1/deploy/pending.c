@@ -115,6 +115,36 @@ static enum td_error read_registry(const struct node_l1_at *at, const struct td_
     return err;
 }
 
+/* A chain's rewards contract can take all of that chain's ether out of the bridge. */
+static enum td_error read_rewards(const struct node_l1_at *at, const char *contracts,
+                                  const struct td_addr *chain, const struct td_addr *bridge,
+                                  const struct td_addr *rewards, struct node_l1_code *out)
+{
+    const struct node_l1_origin origin = {.kind = NODE_L1_STATEFUL_REWARDS, .address = *rewards};
+    struct {
+        struct td_addr hub, bridge, council;
+    } is, wanted = {.bridge = *bridge};
+    const struct {
+        const struct td_addr *contract;
+        struct l1_view view;
+    } questions[] = {{rewards, abi_rewards_message_hub(&is.hub)},
+                     {rewards, abi_rewards_bridge(&is.bridge)},
+                     {rewards, abi_rewards_council(&is.council)},
+                     {bridge, abi_bridge_message_hub(&wanted.hub)},
+                     {bridge, abi_bridge_council(&wanted.council)}};
+    bool known;
+    enum td_error err = node_l1_is_from_upgrade(at, contracts, &origin, &known);
+    for (size_t i = 0; i < sizeof questions / sizeof questions[0] && err == TD_OK && known; i++)
+        err = node_l1_view(at, questions[i].contract, questions[i].view);
+    known = known && err == TD_OK && td_addr_eq(&is.hub, &wanted.hub) &&
+            td_addr_eq(&is.bridge, &wanted.bridge);
+    if (known && !td_addr_eq(&is.council, &wanted.council))
+        err = is_next_council(at, contracts, chain, &wanted.council, &is.council, &known);
+    out->address = *rewards;
+    out->release = known ? NODE_L1_THIS_RELEASE : NODE_L1_UNKNOWN_CODE;
+    return err == TD_E_NOTFOUND ? TD_OK : err;
+}
+
 /* The owner of the message hub can enroll any contract as a chain, which can then report faults. */
 static enum td_error read_hub_owner(const struct node_l1_at *at, const char *contracts,
                                     const struct td_addr *chain, const struct td_addr *next,
@@ -181,6 +211,7 @@ static enum td_error read_installed(const struct node_l1_at *at, const char *con
     struct abi_council_set_tee_factor_args tee;
     struct abi_council_set_scheduler_args next;
     struct abi_chain_replace_registry_args registry;
+    struct abi_bridge_switch_rewards_args rewards;
     struct abi_factory_release_hub_args hub;
     struct abi_message_hub_enroll_args enrolled;
     struct abi_timelock_grant_role_args grant;
@@ -202,6 +233,8 @@ static enum td_error read_installed(const struct node_l1_at *at, const char *con
             out);
     if (abi_chain_replace_registry_decode(&registry, call->data))
         return read_registry(at, chain, &registry.successor, out);
+    if (abi_bridge_switch_rewards_decode(&rewards, call->data))
+        return read_rewards(at, contracts, chain, &call->target, &rewards.successor, out);
     if (abi_factory_release_hub_decode(&hub, call->data))
         return read_hub_owner(at, contracts, chain, &hub.to, out);
     if (l1_abi_is_call(&ABI_PROXY_ADMIN_TRANSFER_OWNERSHIP, call->data))
@@ -214,6 +247,7 @@ static enum td_error read_installed(const struct node_l1_at *at, const char *con
     if (l1_abi_is_call(&ABI_PROXY_ADMIN_UPGRADE_AND_CALL, call->data) ||
         l1_abi_is_call(&ABI_FACTORY_UPGRADE_TO, call->data) ||
         l1_abi_is_call(&ABI_COUNCIL_SET_SCHEDULER, call->data) ||
+        l1_abi_is_call(&ABI_BRIDGE_SWITCH_REWARDS, call->data) ||
         l1_abi_is_call(&ABI_VERIFIER_HUB_ADD, call->data))
         out->release = NODE_L1_UNKNOWN_CODE;
     return TD_OK;

@@ -17,8 +17,8 @@ TD_MUST_CHECK enum td_error node_l1_read_stale_grant(const struct node_l1_at *at
 
 /* One call of a pending operation of the timelock of `chain`.  `out` is empty unless
  * its target has no code, or it installs a Chain, a Bridge, a Council, a verifier, a factory, a
- * registry, a scheduler or a TEE factor that is no release's, or it is a stale grant, or it
- * should have expired.  Then it says so. */
+ * registry, a Rewards, a scheduler or a TEE factor that is no release's, or it is a stale grant, or
+ * it should have expired.  Then it says so. */
 TD_MUST_CHECK enum td_error
 node_l1_review_call(const struct node_l1_at *at, const char *contracts, const struct td_addr *chain,
                     const struct abi_timelock_call_scheduled_event *call,

@@ -91,6 +91,7 @@ static void add_contracts(struct plan_maker *m)
     plan_add_council(m, m->in->genesis->version == TD_PROTOCOL_FIRST ? 2 : 1);
     plan_add_bridge_code(m);
     plan_add_bridge(m);
+    plan_add_rewards(m);
     plan_add_l2_code(m);
     plan_add_factory(m);
     plan_add_test_token(m);

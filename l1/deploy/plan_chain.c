@@ -72,7 +72,7 @@ static void add_validators(struct plan_maker *m)
     plan_begin(m);
     abi_registry_seal(&m->w, members, set->count);
     plan_end_call(m, "seal the validators", (struct l1_call){.to = m->p->at.registry}, true,
-                  (struct node_l1_work){40000 + 6000 * set->count, 2, 1, 61 * set->count});
+                  (struct node_l1_work){40000 + 6000 * set->count, 4, 1, 61 * set->count});
 }
 
 static void add_gifts(struct plan_maker *m)

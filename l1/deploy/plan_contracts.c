@@ -148,6 +148,11 @@ void plan_add_bridge(struct plan_maker *m)
     td_writer_init(&w, call, sizeof call);
     abi_bridge_initialize(&w);
     at->bridge = plan_add_proxy(m, "bridge", &at->bridge_code, td_bytes_of(call, w.len), 0);
+}
+
+void plan_add_rewards(struct plan_maker *m)
+{
+    struct node_l1_addresses *at = &m->p->at;
     plan_begin_contract(m, "Rewards", "Rewards");
     abi_rewards_constructor(&m->w, at->message_hub, at->bridge, at->council);
     at->rewards = plan_end_creation(m, "rewards", false, PLAN_STANDS_ALONE);

@@ -58,8 +58,9 @@ void plan_add_council(struct plan_maker *m, uint32_t versions);
 /* With a zero `proposer`, the timelock has to grant the roles. */
 void plan_add_scheduler(struct plan_maker *m, const struct td_addr *proposer);
 void plan_add_bridge_code(struct plan_maker *m);
-/* Its proxy, and Rewards. */
+/* Its proxy. */
 void plan_add_bridge(struct plan_maker *m);
+void plan_add_rewards(struct plan_maker *m);
 void plan_add_l2_code(struct plan_maker *m);
 void plan_add_factory(struct plan_maker *m);
 void plan_add_genesis_files(struct plan_maker *m);

@@ -9,17 +9,17 @@
 
 #define PINNED (NODE_L1_THIS_RELEASE - NODE_L1_RELEASE_0_1)
 
-/* Contracts that had other names, in releases 0.1 to 0.3.  NULL: there was none. */
+/* Contracts that had other names, by release from 0.1 on.  NULL: there was none. */
 static const struct {
     const char *today, *then[PINNED];
-} RENAMED[] = {{"Registry", {"ValidatorRegistry", "Registry2", "Registry3"}},
-               {"Council", {NULL, "Council", "Council2"}},
-               {"TeeFactor", {NULL, "TeeFactor", "TeeFactor2"}},
-               {"ChainFactory", {NULL, "ChainFactory", "ChainFactory2"}}};
+} RENAMED[] = {{"Registry", {"ValidatorRegistry", "Registry2", "Registry3", "Registry"}},
+               {"Council", {NULL, "Council", "Council2", "Council"}},
+               {"TeeFactor", {NULL, "TeeFactor", "TeeFactor2", "TeeFactor"}},
+               {"ChainFactory", {NULL, "ChainFactory", "ChainFactory2", "ChainFactory"}}};
 
 const char *node_l1_release_name(enum node_l1_release r)
 {
-    static const char *const NAMES[PINNED] = {"0.1", "0.2", "0.3"};
+    static const char *const NAMES[PINNED] = {"0.1", "0.2", "0.3", "0.4"};
     TD_ASSERT(node_l1_is_release(r) && r != NODE_L1_THIS_RELEASE);
     return NAMES[r - NODE_L1_RELEASE_0_1];
 }
@@ -33,8 +33,7 @@ static bool has_artifact(const char *folder, const char *source, const char *nam
 
 bool node_l1_is_earlier_folder(const char *contracts)
 {
-    return !has_artifact(contracts, "Registry", "Registry") &&
-           has_artifact(contracts, "ValidatorRegistry", "ValidatorRegistry");
+    return has_artifact(contracts, "Chain", "Chain") && !has_artifact(contracts, "Pools", "Pools");
 }
 
 /* After false, `out` says where the program expects the folder. */

@@ -11,6 +11,7 @@ enum node_l1_release {
     NODE_L1_RELEASE_0_1,
     NODE_L1_RELEASE_0_2,
     NODE_L1_RELEASE_0_3,
+    NODE_L1_RELEASE_0_4, /* and 0.5 */
     NODE_L1_THIS_RELEASE
 };
 
@@ -54,6 +55,13 @@ static inline bool node_l1_records_faults(enum node_l1_release r)
 static inline bool node_l1_has_council_proxy(enum node_l1_release r)
 {
     return r > NODE_L1_RELEASE_0_3;
+}
+
+/* Whether its registry creates Penalties, its Rewards creates Refunds and Pools, and its bridge can
+ * switch a chain's rewards. */
+static inline bool node_l1_has_pools(enum node_l1_release r)
+{
+    return r > NODE_L1_RELEASE_0_4;
 }
 
 /* Returns "0.2" or the like, for an earlier release. */

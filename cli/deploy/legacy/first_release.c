@@ -26,6 +26,7 @@ void first_release_create_bridge(struct plan_maker *m)
     plan_add_l2_code(m);
     plan_add_bridge_code(m);
     plan_add_bridge(m);
+    plan_add_rewards(m);
     plan_add_test_token(m);
 }
 

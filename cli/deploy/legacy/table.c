@@ -1,4 +1,4 @@
-/* What takes the contracts of releases 0.1 to 0.4 to this one's.  The rows that apply make
+/* What takes the contracts of releases 0.1 to 0.5 to this one's.  The rows that apply make
  * one plan and one operation, in this order, so every release arrives after one delay. */
 #include <string.h>
 
@@ -30,6 +30,16 @@ static bool has_old_council(const struct upgrade_survey *s)
 static bool has_old_bridge(const struct upgrade_survey *s)
 {
     return s->old_bridge;
+}
+
+static bool needs_rewards(const struct upgrade_survey *s)
+{
+    return s->old_bridge || s->old_factory;
+}
+
+static bool needs_chain_code(const struct upgrade_survey *s)
+{
+    return s->migrates || s->old_council || s->old_chains;
 }
 
 static bool needs_factory(const struct upgrade_survey *s)
@@ -112,6 +122,19 @@ static enum td_error call_bridge(struct upgrading *u)
     return TD_OK;
 }
 
+/* Only together with the bridge's code.  So a chain that was left out, on purpose or because the
+ * upgrade came from another's home, is switched by no later run. */
+static enum td_error call_rewards(struct upgrading *u)
+{
+    struct td_writer w;
+    if (!u->survey.old_rewards || u->c->keeps_rewards)
+        return TD_OK;
+    node_l1_migration_begin(&w, &u->migration, &u->to.bridge);
+    abi_bridge_switch_rewards(&w, u->c->genesis->chain_id, u->to.rewards);
+    node_l1_migration_end(&w, &u->migration);
+    return TD_OK;
+}
+
 static enum td_error call_chains(struct upgrading *u)
 {
     for (uint32_t i = 0; i < u->outdated.count; i++) {
@@ -156,8 +179,10 @@ static const struct row {
     /* the bridge */
     {migrates, first_release_create_bridge, first_release_call_bridge},
     {has_old_bridge, plan_add_bridge_code, call_bridge},
+    {needs_rewards, plan_add_rewards, NULL},
+    {has_old_bridge, NULL, call_rewards},
     /* the chains */
-    {upgrade_replaces_code, create_chain_code, call_chains},
+    {needs_chain_code, create_chain_code, call_chains},
     {migrates, first_release_create_registry, first_release_call_chain},
     /* the factory; the first one stays the beacon */
     {needs_factory, create_factory, call_factory},
@@ -237,21 +262,30 @@ static enum td_error survey_council(struct upgrading *u)
     return err == TD_E_NOTFOUND ? TD_OK : err; /* release 0.2's has none */
 }
 
+static enum td_error is_old_rewards(const struct upgrading *u, const struct td_addr *rewards,
+                                    bool *out)
+{
+    struct td_addr pools;
+    const enum td_error err = node_l1_view(&u->latest, rewards, abi_rewards_pools(&pools));
+    *out = err == TD_E_NOTFOUND;
+    return *out ? TD_OK : err;
+}
+
 /* If the timelock has taken the message hub back, no factory gets it. */
 static enum td_error survey_factory(struct upgrading *u)
 {
     struct upgrade_survey *s = &u->survey;
     struct td_addr owner;
-    uint32_t refill;
     enum td_error err = node_l1_view(&u->latest, &s->at.message_hub, abi_message_hub_owner(&owner));
     if (err != TD_OK)
         return err;
     err = node_l1_view(&u->latest, &owner, abi_factory_rewards(&s->at.rewards));
     if (err == TD_OK) {
-        err = node_l1_view(&u->latest, &owner, abi_factory_open_refill(&refill));
-        s->old_factory = err == TD_E_NOTFOUND;
         s->at.previous_factory = owner;
+        err = is_old_rewards(u, &s->at.rewards, &s->old_factory);
     }
+    if (err == TD_OK) /* the same from every chain's home */
+        err = node_l1_view(&u->latest, &owner, abi_factory_implementation(&s->at.chain_code));
     return err == TD_E_NOTFOUND ? TD_OK : err;
 }
 
@@ -269,8 +303,10 @@ static enum td_error survey_old_code(struct upgrading *u)
                      {&at->council, abi_council_genesis_files(&at->genesis_files)}};
     enum td_error err = TD_OK;
     s->old_code = true;
-    for (uint32_t i = 0; i < u->outdated.count; i++)
-        s->old_bridge = s->old_bridge || u->outdated.items[i].kind == NODE_L1_BRIDGE;
+    for (uint32_t i = 0; i < u->outdated.count; i++) {
+        s->old_bridge |= u->outdated.items[i].kind == NODE_L1_BRIDGE;
+        s->old_chains |= u->outdated.items[i].kind == NODE_L1_CHAIN;
+    }
     for (size_t i = 0; i < sizeof questions / sizeof questions[0] && err == TD_OK; i++)
         err = node_l1_view(&u->latest, questions[i].contract, questions[i].view);
     if (err == TD_OK)
@@ -297,6 +333,11 @@ enum td_error upgrade_survey(struct upgrading *u)
         if (err == TD_OK && td_addr_is_zero(&entry.verifier))
             s->unlisted |= UINT32_C(1) << version;
     }
+    struct td_addr rewards;
+    if (err == TD_OK)
+        err = node_l1_view(&u->latest, &s->at.chain, abi_chain_rewards(&rewards));
+    if (err == TD_OK)
+        err = is_old_rewards(u, &rewards, &s->old_rewards);
     if (err == TD_OK)
         err = read_outdated(u);
     return upgrade_is_undecided(u, err) && u->outdated.count > 0 ? survey_old_code(u) : err;

@@ -36,7 +36,7 @@ enum node_l1_release verify_old_council(struct verifying *v, const struct td_add
         return NODE_L1_UNKNOWN_CODE;
     }
     if (node_l1_records_faults(release) &&
-        !verify_has_child(v, council, abi_council_scheduler, "Scheduler")) {
+        !verify_has_child(v, council, 1, abi_council_scheduler, "Scheduler")) {
         const struct td_addr scheduler = verify_address(v, council, abi_council_scheduler);
         verify_report_unknown(v, &scheduler, "Scheduler");
     }

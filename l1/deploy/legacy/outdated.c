@@ -22,7 +22,8 @@ enum td_error node_l1_is_current_council(const struct node_l1_at *at, const stru
     return err;
 }
 
-/* By its council, since a later release may have the same code with other constants. */
+/* A chain goes by its council, since a later release may have the same code with other constants.
+ */
 static enum td_error is_outdated_code(const struct survey *s, enum node_l1_proxied kind,
                                       const struct td_addr *implementation, bool *out)
 {
@@ -33,12 +34,13 @@ static enum td_error is_outdated_code(const struct survey *s, enum node_l1_proxi
     enum td_error err = node_l1_view(s->at, implementation, abi_chain_council(&council));
     if (err == TD_OK)
         err = node_l1_is_current_council(s->at, &council, &current);
-    if (err != TD_OK || current)
+    if (err != TD_OK || (current && kind == NODE_L1_CHAIN))
         return err;
     err = node_l1_read_release(s->at, s->contracts, kind, implementation, &code);
     if (err == TD_E_MALFORMED)
         memcpy(s->text, code.text, sizeof code.text);
-    *out = err == TD_OK && node_l1_has_bridge(code.release);
+    *out = err == TD_OK && node_l1_has_bridge(code.release) &&
+           !(current && node_l1_has_pools(code.release));
     if (!*out || kind != NODE_L1_CHAIN)
         return err;
     /* An earlier upgrade may have left out either chain. */

@@ -1,4 +1,4 @@
-/* The proxies and beacons of a deployment that run the code of release 0.2 or 0.3.  Errors of
+/* The proxies and beacons of a deployment that run the code of releases 0.2 to 0.5.  Errors of
  * reading are those of l1/calls/calls.h. */
 #pragma once
 
