@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """`make upgrade-stored`: a stored network of each release goes on with this build. A worker does the jobs that it
-left, the release's verifier on L1 accepts the proof, and the pending withdrawal is claimed. Then the contracts of
-a release before 0.5 are upgraded, and its chain raises to protocol version 4."""
+left, the release's verifier on L1 accepts the proof, and the pending withdrawal is claimed. Then the contracts
+are upgraded, and a chain from before release 0.5 raises to protocol version 4."""
 import functools
 
 from tests.compat.upgrade import CAPACITY, activate
@@ -27,8 +27,8 @@ def go_on(options, release, name):
         check(net.wait_finalized(int(withdrawal["blockNumber"], 16)), "L1 accepted its proof, and finalized it")
         collect(net.accounts[1], net.expected["withdrawal"], 2 * ETHER)
         check(net.await_commit(net.expected["head"] + 1), "the withdrawal is claimed, and new blocks are committed")
+        upgrade_contracts(net, *["--capacity", CAPACITY] * (release == "0.2"))
         if release < "0.5":
-            upgrade_contracts(net, *["--capacity", CAPACITY] * (release == "0.2"))
             activate(net)
             passed("one upgrade has taken it to version 4")
 

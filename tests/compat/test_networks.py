@@ -65,8 +65,9 @@ class Network(unittest.TestCase):
             self.assertTrue(net.chains[1].accounts[8].run("gov", "tee")["on"])
             self.check_the_change_of_guest(net, jobs)
             upgrade.check_forged_history(net, old)
-        if NAME == "volition" and RELEASE < "0.5":
+        if NAME == "volition":
             upgrade.upgrade_running(net)
+        if NAME == "volition" and RELEASE < "0.5":
             self.check_the_faster_guest(net, jobs)
         verifier = net.mock_verifier()
         for chain in net.chains:

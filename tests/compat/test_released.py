@@ -36,6 +36,8 @@ SUCCESSORS = {**dict.fromkeys(("IChain2", "IChain3", "IChain4", "IVolition", "IF
               "TdxQuote2": "TdxQuote"}
 # It stays on L1 for the stake that it holds. No later registry had its ABI.
 WITHOUT_SUCCESSOR = ("ValidatorRegistry",)
+# They did nothing but for stake that release 0.1 held, which only release 0.2's registry carries.
+DROPPED = {"Registry": ("carried", "carryOver", "sync"), "IRegistry": ("carried", "carryOver", "sync")}
 UNCHANGED = ("HeaderCheck", "QueryCheck", "FinalVerifier", "ChainProxy", "VerifierHub", "MessageHub", "Timelock",
              "GenesisFiles", "L2Code")
 
@@ -147,7 +149,8 @@ class Compiled(unittest.TestCase):
                     name = SUCCESSORS.get(name, name)
                     new = live(name) if name in DECLARED else json.loads((CONTRACTS / path).read_text())
                     self.assertTrue(name in DECLARED or name in LIBRARY, "name its successor")
-                    self.assertEqual(interface(old) - interface(new), set())
+                    gone = interface(old) - interface(new)
+                    self.assertEqual({entry for entry in gone if entry[1] not in DROPPED.get(name, ())}, set())
 
     def test_the_pinned_init_code_is_that_of_the_sources(self):
         self.assertEqual([(file.stem, file.read_text() == live(file.stem)["bytecode"]["object"] + "\n")

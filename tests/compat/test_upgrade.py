@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`tandem l1 upgrade` and `verify` on the stored L1s of releases 0.3 and 0.4, with their two chains. No node runs.
+"""`tandem l1 upgrade` and `verify` on the stored L1s of releases 0.3 to 0.5, with their two chains. No node runs.
 
     test_upgrade.py TANDEM [--all]
 
@@ -11,13 +11,13 @@ import sys
 import unittest
 
 from tests.compat.earlier import ADD, DEPLOYER, ROLES, EarlierUpgrade
-from tests.lib.anvil import ETHEREUM, NO_FOUNDRY, Anvil, build_contracts
+from tests.lib.anvil import ETHEREUM, NO_FOUNDRY, RETURNS_TRUE, Anvil, build_contracts, bytecode
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.endpoint import Endpoint
 from tests.lib.governance import IMPLEMENTATION
 from tests.lib.network import OVERDUE_S, PATIENCE_S, UPGRADE_S
 from tests.lib.paths import ANVIL, CONTRACTS, FORGE, ROOT, scratch, secret, unpack, unpack_network
-from tools.lib.abi import ETHER, address_of, calldata, words
+from tools.lib.abi import ETHER, address_of, calldata, encode, words
 from tools.lib.process import Process, run
 from tools.lib.server import error
 from tools.lib.wallet import DEV_KEYS
@@ -25,6 +25,7 @@ from tools.lib.wallet import DEV_KEYS
 TANDEM, ALL = sys.argv[1], "--all" in sys.argv
 STRANGER, DAY_S = "0x" + "5a" * 20, 86400
 SCHEDULE = "schedule(address,uint256,bytes,bytes32,bytes32,uint256)"
+SWITCH = "switchRewards(uint64,address)"
 EXECUTE = "execute(address,uint256,bytes,bytes32,bytes32)"
 
 
@@ -81,6 +82,11 @@ class Case(unittest.TestCase):
     def operations(self):
         return self.tandem("gov", "list", "--json").json()["operations"]
 
+    def calls(self):
+        """The functions of the only pending operation."""
+        operation, = self.operations()
+        return [call["function"].split("(")[0] for call in operation["calls"]]
+
     def schedule(self, target, *call):
         """As a program of its own would. Returns the operation's id, and the calldata of its execution."""
         arguments = target, 0, bytes.fromhex(calldata(*call)[2:]), 0, 0
@@ -128,25 +134,112 @@ class FromRelease4(Stored):
 
     def test_one_operation_lists_the_new_guest_and_warns_a_chain_with_the_tee_factor(self):
         factor, told = self.l1.address(self.council, "teeFactor()"), "only this release's attester"
+        old = self.peer("rewards")
         self.l1.send(self.timelock, factor, calldata("setRequired(address,bool)", self.chains[1], 1))
         self.assertNotIn(told, self.upgrade("timelock"))
         self.assertIn(told, self.upgrade("timelock", chain=1))
-        operation, = self.operations()
-        self.assertEqual([call["function"].split("(")[0] for call in operation["calls"]], ["add", "setVersion"])
+        self.assertEqual(self.calls(), ["add", "setVersion", "upgradeAndCall", "switchRewards", "releaseHub"])
         self.l1.pass_time(UPGRADE_S)
         self.upgrade("nothing", chain=1)
         self.assertEqual([self.l1.read(self.council, "entryOf(uint64)", version)[0] for version in (2, 3, 4)],
                          [2, 2, 3])
         self.assertIn("versions    2; also 3 and 4", self.tandem("l1", "status").stdout)
         self.assertEqual(self.verify().count("two guests prove version 2"), 1)
+        self.assertEqual([self.l1.address(chain, "rewards()") == old for chain in self.chains], [False, True])
 
     def test_a_repair_and_the_upgrade_never_compete_for_an_entry(self):
         self.freeze(self.chain)
         self.govern("gov", "repair", 2, self.chain)
         self.assertIn("repair first", self.refusal())
         self.govern("gov", "cancel", self.operations()[0]["id"])
+        self.schedule(self.peer("verifierHub"), ADD, 3, STRANGER, *[1] * 18)
+        said = self.refusal()
+        self.assertIn("adds the entry of the hub that the upgrade adds", said)
+        self.cancel_as_advised(said)
         self.upgrade("timelock")
         self.assertIn("could make this repair revert", self.govern("gov", "repair", 2, self.chain, code=1).stderr)
+
+
+class FromRelease5(Stored):
+    RELEASE = "0.5"
+
+    def rewards(self):
+        return [self.l1.address(chain, "rewards()") for chain in self.chains]
+
+    def execute(self, *line, chain=0):
+        """Schedules it, and returns what was printed."""
+        said = self.govern("gov", "schedule", *line, chain=chain).stdout
+        self.verify()
+        self.l1.pass_time(UPGRADE_S)
+        self.govern("gov", "execute", self.operations()[0]["id"])
+        return said
+
+    def test_a_further_chain_is_switched_later(self):
+        old, _ = self.rewards()
+        self.assertIn("no newer rewards contract", self.govern("gov", "schedule", "switch-rewards", code=1).stderr)
+        self.upgrade("timelock")
+        self.upgrade("timelock", chain=1)
+        self.assertEqual(self.calls(), ["upgradeAndCall", "switchRewards", "releaseHub"])
+        self.assertIn("may change all of this", self.verify())
+        self.l1.pass_time(UPGRADE_S)
+        advice = re.search(r"tandem gov schedule (\S+)", self.govern("l1", "upgrade", chain=1).stdout)[1]
+        new, kept = self.rewards()
+        self.assertEqual((new != old, kept, self.operations()), (True, old, []))
+        self.assertIn("no refunds and no pools", self.tandem("l1", "verify", chain=1).stdout)
+        self.assertIn("has the newest", self.govern("gov", "schedule", advice, code=1).stderr)
+        self.assertIn(f"let {new} take the fees of chain {self.ids[1]},", self.execute(advice, chain=1).lower())
+        self.assertEqual(self.rewards(), [new, new])
+        self.assertNotIn("no refunds", self.tandem("l1", "verify", chain=1).stdout)
+
+    def test_a_founder_keeps_the_old_rewards(self):
+        old = self.rewards()
+        self.upgrade("timelock")
+        self.cancel_as_advised(self.refusal("--keep-rewards"))
+        self.upgrade("timelock", "--keep-rewards")
+        self.l1.pass_time(UPGRADE_S)
+        self.upgrade("nothing")
+        self.assertEqual((self.rewards(), self.operations()), (old, []))
+        self.assertNotIn("switch-rewards", self.govern("l1", "upgrade", "--keep-rewards").stdout)
+        self.verify()
+
+    def test_only_the_new_factory_creates_the_new_registry(self):
+        self.assertIn("is an earlier release's", self.govern("gov", "new-registry").stderr)
+        self.upgrade_whole()
+        made = self.govern("gov", "new-registry", "--json")
+        self.assertNotIn("earlier release", made.stderr)
+        self.assertEqual(self.l1.read(made.json()["registry"], "penalty(address)", STRANGER), [0])
+        self.govern("gov", "schedule", "replace-registry", made.json()["registry"])
+        self.verify()
+
+    def test_what_registry_and_rewards_have_created_is_checked(self):
+        old = self.peer("rewards")
+        self.upgrade_whole()
+        rewards, factory = self.peer("rewards"), self.l1.address(self.peer("messageHub"), "owner()")
+        pools, registry = self.l1.address(rewards, "pools()"), self.l1.address(factory, "registryCode()")
+        for name, contract, named in (("Refunds", self.l1.address(rewards, "refunds()"), None), ("Pools", pools, None),
+                                      ("Pool", self.l1.address(pools, "poolCode()"), None), ("Rewards", old, None),
+                                      ("Registry", self.l1.address(registry, "penalties()"), registry)):
+            code = self.l1("eth_getCode", contract, "latest")
+            self.l1.set_code(contract, code + "00")
+            self.l1.mine()
+            self.assertRegex(self.verify(code=1), f"(?i)^{named or contract} does not have .* code of {name}(,.*)?$")
+            self.l1.set_code(contract, code)
+
+    def test_other_rewards_are_found_before_and_after_their_time(self):
+        """They could take all of the chain's ether."""
+        self.upgrade_whole()
+        bridge, genuine = self.peer("bridge"), self.peer("rewards")
+        arguments = encode(self.peer("messageHub"), bridge, self.council).hex()
+        copy = self.l1.send(DEPLOYER, None, bytecode("Rewards") + arguments)["contractAddress"]
+        self.l1.set_code(STRANGER, RETURNS_TRUE)
+        for other, finding in ((copy, "was not created by"), (STRANGER, "does not have this release's code of rewards")):
+            operation, _ = self.schedule(bridge, SWITCH, self.ids[0], other)
+            self.assertIn(f"names {other}, whose code is no known", self.verify(code=1).lower())
+            self.govern("gov", "cancel", operation)
+            for rewards in other, genuine:
+                self.l1.send(self.timelock, bridge, calldata(SWITCH, self.ids[0], rewards))
+                self.assertIn(f"{other} {finding}", self.verify(code=1).lower())
+            self.verify(chain=1)
 
 
 class FromRelease3(Stored):
@@ -175,9 +268,8 @@ class FromRelease3(Stored):
             self.assertEqual([l1.read(contract, "hasRole(bytes32,address)", role, holder)[0] for contract, holder in (
                 (self.scheduler(), DEPLOYER), (self.timelock, self.scheduler()), (self.timelock, self.old_scheduler))],
                 [1, 1, 0])
-        for chain in range(2):
-            self.assertEqual(re.findall(r".*release 0\.3", self.verify(chain=chain)),
-                             ["Rewards keeps the council of release 0.3"])
+        self.assertEqual([re.findall(r".*release 0\.3", self.verify(chain=chain)) for chain in range(2)],
+                         [[], ["Rewards keeps the council of release 0.3"]])
 
     def test_no_old_operation_runs_without_approval(self):
         """One was refused during an emergency, and the other would outlast the start of a later one."""
@@ -327,10 +419,10 @@ class Further(Stored):
 
     def test_replaced_contracts_are_still_checked(self):
         factory = self.l1.address(self.peer("messageHub"), "owner()")
-        factor = self.l1.address(self.council, "teeFactor()")
+        factor, rewards = self.l1.address(self.council, "teeFactor()"), self.peer("rewards")
         self.upgrade_whole()
         for replaced in ({"Scheduler": self.old_scheduler, "ChainFactory": factory, "TeeFactor": factor,
-                          "Rewards": self.peer("rewards"), "Registry": self.peer("registry")},
+                          "Rewards": rewards, "Registry": self.peer("registry")},
                          {"Council": self.council}):
             for contract in replaced.values():
                 self.l1.set_code(contract, self.l1("eth_getCode", contract, "latest") + "00")
@@ -347,8 +439,9 @@ class Further(Stored):
         self.assertIn("code of Bridge", self.verify(code=1))
 
     def test_it_needs_old_events_and_this_releases_artifacts(self):
-        said = self.govern("l1", "upgrade", "--contracts", ROOT / "settlement/released/0.3", code=78).stderr
-        self.assertIn("has the contracts of an earlier release", said)
+        for release in "0.3", "0.4":
+            said = self.govern("l1", "upgrade", "--contracts", ROOT / "settlement/released" / release, code=78).stderr
+            self.assertIn("has the contracts of an earlier release", said)
         self.upgrade_whole("--contracts", CONTRACTS)
         with Endpoint(self.l1.url, lambda method, _: method == "eth_getLogs" and error("pruned history", 4444)) as poor:
             self.assertIn("were not all found", self.govern("l1", "upgrade", url=poor.url).stderr)
@@ -361,7 +454,7 @@ class Further(Stored):
             shutil.copy(file, program.parent)
         alone = shutil.copytree(CONTRACTS, self.home / "contracts", ignore=shutil.ignore_patterns("*.t.sol"))
         verify = program, "l1", "verify", "--genesis", self.genesis[0], "--home", self.home, "--l1", self.l1
-        self.assertIn("the contracts of release 0.3 are not in", run(*verify, "--contracts", alone, code=78).stdout)
+        self.assertIn("the contracts of release 0.4 are not in", run(*verify, "--contracts", alone, code=78).stdout)
         shutil.copytree(ROOT / "settlement/released", alone / "released")
         for folder in (alone, CONTRACTS, ROOT / "settlement/released/0.3"):
             run(*verify, "--contracts", folder)
@@ -412,7 +505,8 @@ class UpgradedBefore(Case):
         self.govern("gov", "execute", self.operations()[0]["id"])
         self.check_upgrade("--capacity", 2_000_000)
         self.assertEqual(self.l1.read(self.chains[1], "council()"), self.l1.read(self.chain, "council()"))
-        self.assertRegex(self.verify(), "(?s)Rewards keeps the council of release 0.2.*two guests prove version 2")
+        self.assertRegex(self.verify(chain=1),
+                         "(?s)Rewards keeps the council of release 0.2.*two guests prove version 2")
 
     def begin_from_0_1(self, release):
         """Today's command creates the verifier, which is the same in all releases."""
@@ -435,7 +529,7 @@ class UpgradedBefore(Case):
         self.begin_from_0_1("0.2")
         self.verify()
         EarlierUpgrade(self.l1, self.chain, "0.3").from_0_2().execute()
-        self.check_upgrade(end="activate")
+        self.check_upgrade("--keep-rewards", end="activate")
         first = self.l1.address(self.l1.address(self.peer("council"), "previous()"), "previous()")
         self.assertEqual(self.l1.address(self.peer("rewards"), "council()"), first)
 
@@ -444,5 +538,5 @@ if __name__ == "__main__":
     skip_unless(ANVIL and FORGE, NO_FOUNDRY)
     build_contracts(TANDEM)
     if not ALL:
-        del Further, UpgradedBefore
+        del FromRelease5, Further, UpgradedBefore
     sys.exit(run_counted(__name__))

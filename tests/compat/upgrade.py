@@ -51,8 +51,8 @@ def upgrade(net, own, other):
     operation, = tandem(own, "gov", "list", "--json").json()["operations"]
     expect(sorted(call["function"].split("(")[0] for call in operation["calls"]),
            ["add", *["grantRole"] * 4, "releaseHub", "revokeRole", "revokeRole", "setCapacity", "setMembers",
-            "setScheduler", "setTeeFactor", "setVersion", "setVersion", "takeOver", "upgradeAndCall", "upgradeAndCall",
-            "upgradeTo"],
+            "setScheduler", "setTeeFactor", "setVersion", "setVersion", "switchRewards", "takeOver",
+            "upgradeAndCall", "upgradeAndCall", "upgradeTo"],
            "its calls")
     second = tandem(other, "gov", "schedule", "set-capacity", 2 * CAPACITY, *governor).json()["id"]
     expect(risks(own), RISKS["0.2"], "the risks while it waits")
@@ -70,7 +70,7 @@ def upgrade(net, own, other):
 
 
 def upgrade_running(net):
-    """The contracts of release 0.3 or 0.4, under daemons that go on."""
+    """The contracts of releases 0.3 to 0.5, under daemons that go on."""
     net.other.contracts["council"] = upgrade_contracts(net)["contracts"]["council"]
     expect(risks(net.other), [], "the risks afterwards")
 

@@ -603,6 +603,25 @@ class Rewards(Case):
         self.assertEqual(int(self.tandem("rewards", "claim", sender=4)["claimed"]), 9 * ETHER // 10)
         self.assertEqual((self.shown(4), self.shown(3)), ((0, 0, 0), (0, 3 * ETHER // 10, 0)))
 
+    def test_a_replaced_contract_still_pays_and_no_fee_is_paid_twice(self):
+        d, recipient, file = self.d, "0x" + "12" * 20, self.folder / "calls.json"
+        self.enterContext(unittest.mock.patch.dict(d.at))
+        d.send("Bridge", "payIn", CHAIN_ID, value=100 * ETHER)
+        for number, burned in enumerate((8, 24)):
+            d.prove_batch(burned * ETHER, d.accounts[PROVER])
+            d.finalize(number)
+        self.tandem("rewards", "claim", "--proofs", 1, sender=STRANGER)
+        old, new = d.at["Rewards"], d.create("Rewards", d.at["MessageHub"], d.at["Bridge"], d.at["Council"])
+        d.govern("Bridge", "switchRewards", CHAIN_ID, new)
+        self.assertEqual((self.shown(PROVER), self.shown(3)), ((4 * ETHER, 0, 1), (0, ETHER, 1)))
+        self.assertEqual(int(self.tandem("rewards", "claim", sender=PROVER)["claimed"]), 12 * ETHER)
+        self.assertEqual(int(self.tandem("rewards", "claim", sender=4)["claimed"]), 9 * ETHER)
+        self.tandem("rewards", "claim", "--to", recipient, "--unsigned", file, "--from", d.accounts[3])
+        for call in json.loads(file.read_text())["transactions"]:
+            self.l1.send(d.accounts[3], call["to"], call["data"])
+        self.assertEqual([self.l1.balance(who) for who in (recipient, old, new, d.at["Bridge"])],
+                         [3 * ETHER, 0, 0, 76 * ETHER])
+
     def test_an_interrupted_claim_continues(self):
         d = self.d
         d.send("Bridge", "payIn", CHAIN_ID, value=100 * ETHER)

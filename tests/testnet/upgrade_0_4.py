@@ -57,12 +57,13 @@ class Walk(Rehearsal):
         net, kept = self.net, dict(self.net.contracts)
         assert "L1 does not list upgrade.version" in net.run_at(0, "l1", "verify", "--upgrade.version=4").text()
 
-        def has_two_calls():
+        def check_calls():
             operation, = net.governor.run("gov", "list")["operations"]
-            expect([call["function"].split("(")[0] for call in operation["calls"]], ["add", "setVersion"], "its calls")
-        upgrade_contracts(net, meanwhile=has_two_calls)
+            expect([call["function"].split("(")[0] for call in operation["calls"]],
+                   ["add", "setVersion", "upgradeAndCall", "switchRewards", "releaseHub"], "its calls")
+        upgrade_contracts(net, meanwhile=check_calls)
         net.other.run_at(0, "l1", "verify", code=1).says("entry 3 of the hub has other keys")
-        expect({name: net.contracts[name] for name in kept}, kept, "the contracts")
+        expect({name for name in kept if net.contracts[name] != kept[name]}, {"factory", "rewards"}, "what is replaced")
         check([net.read("council", "entryOf(uint64)", version) for version in (2, 3, 4)] ==
               [OLD_ENTRY, OLD_ENTRY, NEW_ENTRY], "one operation has added an entry, and listed it for version 4")
 
