@@ -119,6 +119,37 @@ bool gov_find_replacement(struct l1_session *s, struct td_hash *id)
     return true;
 }
 
+/* A key keeps its owner in a successor, and a pool stakes in one registry for life.  So its seat
+ * could never be taken, and would count against the two thirds that must be. */
+static bool leave_out_pools(struct l1_session *s, const struct td_addr *registry,
+                            struct gov_seats *seats)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < seats->count; i++) {
+        char text[TD_ADDR_TEXT_BYTES];
+        const struct abi_seat seat = seats->items[i];
+        struct td_addr owner, key;
+        if (!gov_call(s, registry, abi_registry_owner_of(seat.validator, &owner)) ||
+            !session_read_address(s, &owner, abi_pool_validator, &key))
+            return false;
+        td_addr_print(text, &seat.validator);
+        if (!td_addr_eq(&key, &seat.validator))
+            seats->items[kept++] = seat;
+        else if (s->cli->word_count > 0)
+            return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                                "SEATS: %s is a pool's key, which cannot move to a successor\n"
+                                "Its operator needs a new key",
+                                text);
+        else
+            node_cli_warn(s->cli, s->err,
+                          "%s gets no seat, since a pool's key cannot move to a successor\n"
+                          "Its operator needs a new key",
+                          text);
+    }
+    seats->count = kept;
+    return kept > 0 || session_fail(s, NODE_EXIT_USAGE, "all members are pools; name the SEATS");
+}
+
 /* By default, all is as in the present registry. */
 static bool put_creation(struct l1_session *s, const struct node_l1_at *at, struct td_writer *w)
 {
@@ -135,6 +166,8 @@ static bool put_creation(struct l1_session *s, const struct node_l1_at *at, stru
         return false;
     for (uint32_t i = 0; i < newest.set.count; i++)
         seats.items[seats.count++] = (struct abi_seat){newest.set.v[i].addr, newest.set.v[i].stake};
+    if (!leave_out_pools(s, &registry, &seats))
+        return false;
     abi_factory_create_successor(w, s->chain_id, gatekeeper, seats.items, seats.count);
     return true;
 }

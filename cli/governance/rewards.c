@@ -40,7 +40,7 @@ static bool read_contracts(struct rewards *r)
         const struct td_addr *contract = &r->contracts[r->count];
         r->contracts[r->count++] = next;
         if (!session_try_call(s, s->l1, L1_LATEST, contract,
-                              abi_rewards_previous(s->chain_id, &next), &has_next))
+                              abi_rewards_previous_of(s->chain_id, &next), &has_next))
             return false;
         has_next = has_next && !td_addr_is_zero(&next);
         for (uint32_t i = 0; i < r->count && has_next; i++) /* a chain can return to one */
