@@ -37,7 +37,7 @@ SUCCESSORS = {**dict.fromkeys(("IChain2", "IChain3", "IChain4", "IVolition", "IF
 # It stays on L1 for the stake that it holds. No later registry had its ABI.
 WITHOUT_SUCCESSOR = ("ValidatorRegistry",)
 # They did nothing but for stake that release 0.1 held, which only release 0.2's registry carries.
-DROPPED = {"Registry": ("carried", "carryOver", "sync"), "IRegistry": ("carried", "carryOver", "sync")}
+DROPPED = dict.fromkeys(("Registry", "IRegistry", "IChainRegistry"), ("carried", "carryOver", "sync"))
 UNCHANGED = ("HeaderCheck", "QueryCheck", "FinalVerifier", "ChainProxy", "VerifierHub", "MessageHub", "Timelock",
              "GenesisFiles", "L2Code")
 
@@ -151,6 +151,12 @@ class Compiled(unittest.TestCase):
                     self.assertTrue(name in DECLARED or name in LIBRARY, "name its successor")
                     gone = interface(old) - interface(new)
                     self.assertEqual({entry for entry in gone if entry[1] not in DROPPED.get(name, ())}, set())
+
+    def test_what_a_constructor_creates_has_its_own_artifacts_code(self):
+        """It is compiled with its creator's optimizer runs, and `tandem l1 verify` compares it with that artifact."""
+        for creator, created in (("Registry", "EvidenceVerifier"), ("Registry", "Penalties"), ("Rewards", "Refunds"),
+                                 ("Rewards", "Pools"), ("Rewards", "Pool")):
+            self.assertTrue(live(created)["bytecode"]["object"][2:] in live(creator)["bytecode"]["object"], created)
 
     def test_the_pinned_init_code_is_that_of_the_sources(self):
         self.assertEqual([(file.stem, file.read_text() == live(file.stem)["bytecode"]["object"] + "\n")
