@@ -11,6 +11,7 @@
 #include "cli/governance/governance_internal.h"
 #include "consensus/validators.h"
 #include "home/home.h"
+#include "l1/calls/payers.h"
 #include "l1/data/fetch.h"
 #include "settlement/client/revert.h"
 
@@ -19,45 +20,27 @@
 #define SET_ENTRY_BYTES 61u
 /* Each distribution is a transaction, and most pay others. */
 #define PROOFS_DEFAULT 32u
-/* Each switch takes the timelock's whole delay. */
-#define CONTRACTS_MAX 8u
 
 struct rewards {
     struct l1_session *s;
-    uint32_t count, index;                   /* of the one that is being visited: */
-    struct td_addr contracts[CONTRACTS_MAX]; /* the present one first */
+    struct node_payers payers;
+    uint32_t index; /* of the one that is being visited */
     struct td_addr registry, account;
     json_t *owned;               /* by validator: whether `account` owns its stake */
     struct node_l1_fetch *fetch; /* made when a cursor is first needed */
 };
 
-static bool read_contracts(struct rewards *r)
-{
-    struct l1_session *s = r->s;
-    struct td_addr next;
-    bool has_next = gov_call(s, &s->chain, abi_chain_rewards(&next));
-    while (has_next && r->count < CONTRACTS_MAX) {
-        const struct td_addr *contract = &r->contracts[r->count];
-        r->contracts[r->count++] = next;
-        if (!session_try_call(s, s->l1, L1_LATEST, contract,
-                              abi_rewards_previous_of(s->chain_id, &next), &has_next))
-            return false;
-        has_next = has_next && !td_addr_is_zero(&next);
-        for (uint32_t i = 0; i < r->count && has_next; i++) /* a chain can return to one */
-            has_next = !td_addr_eq(&next, &r->contracts[i]);
-    }
-    return r->count > 0;
-}
-
 static const struct td_addr *visited(const struct rewards *r)
 {
-    return &r->contracts[r->index];
+    return &r->payers.list[r->index].rewards;
 }
 
 static bool open_rewards(struct rewards *r, struct l1_session *s, const struct td_addr *account)
 {
+    struct node_l1_at at;
     *r = (struct rewards){.s = s, .account = *account, .owned = json_object()};
-    return session_need_contract(s) && read_contracts(r) &&
+    return session_need_contract(s) && gov_head(s, &at) &&
+           gov_answered(s, node_payers_read(&r->payers, &at, &s->chain, s->chain_id)) &&
            gov_call(s, &s->chain, abi_chain_registry(&r->registry));
 }
 
@@ -78,6 +61,18 @@ static bool read_owed(struct rewards *r, struct td_wei *out)
     return gov_call(r->s, visited(r), abi_rewards_owed(r->account, out));
 }
 
+/* What the visited contract's forwarder owes the account for its commits. */
+static bool read_refund(struct rewards *r, struct td_wei *out)
+{
+    const struct td_addr *refunds = &r->payers.list[r->index].refunds;
+    struct abi_refunds_account_of_result is = {};
+    const bool good =
+        td_addr_is_zero(refunds) ||
+        gov_call(r->s, refunds, abi_refunds_account_of(r->s->chain_id, r->account, &is));
+    *out = is.credit;
+    return good;
+}
+
 /* ---- proofs */
 
 static bool read_proof(struct rewards *r, struct abi_proof *out, uint64_t index)
@@ -89,7 +84,7 @@ static bool read_proof(struct rewards *r, struct abi_proof *out, uint64_t index)
 static bool read_undistributed(struct rewards *r, uint64_t *next, uint64_t *count)
 {
     struct abi_chain_proofs_result proofs;
-    if (!gov_call(r->s, &r->contracts[0], abi_rewards_next_proof(r->s->chain_id, next)) ||
+    if (!gov_call(r->s, &r->payers.list[0].rewards, abi_rewards_next_proof(r->s->chain_id, next)) ||
         !gov_call(r->s, &r->s->chain, abi_chain_proofs(&proofs)))
         return false;
     uint64_t low = *next, high = proofs.count;
@@ -169,7 +164,8 @@ static bool distribute(struct rewards *r, uint64_t limit)
                     count - limit);
     for (; next < end; next++) {
         char name[48];
-        struct session_step step = {.name = name, .preparatory = true, .call.to = r->contracts[0]};
+        struct session_step step = {
+            .name = name, .preparatory = true, .call.to = r->payers.list[0].rewards};
         struct td_writer w;
         struct abi_proof proof;
         snprintf(name, sizeof name, "distribution of proof %" PRIu64, next);
@@ -285,13 +281,14 @@ static bool visit_shares(struct rewards *r, struct td_wei *sum, bool collecting)
 /* ---- the commands */
 
 /* Of all contracts together. */
-static bool read_sums(struct rewards *r, struct td_wei *owed, struct td_wei *shares)
+static bool read_sums(struct rewards *r, struct td_wei *owed, struct td_wei *shares,
+                      struct td_wei *refunds)
 {
-    *owed = *shares = td_wei_of_u64(0);
-    for (r->index = 0; r->index < r->count; r->index++) {
-        struct td_wei own, uncollected;
+    *owed = *shares = *refunds = td_wei_of_u64(0);
+    for (r->index = 0; r->index < r->payers.count; r->index++) {
+        struct td_wei own, uncollected, refund;
         if (!read_owed(r, &own) || !visit_shares(r, &uncollected, false) || !add(r, owed, &own) ||
-            !add(r, shares, &uncollected))
+            !add(r, shares, &uncollected) || !read_refund(r, &refund) || !add(r, refunds, &refund))
             return false;
     }
     return true;
@@ -301,14 +298,14 @@ bool gov_rewards_show(struct l1_session *s)
 {
     char text[NODE_AMOUNT_TEXT_BYTES];
     const char *named = s->cli->word_count > 0 ? s->cli->words[0] : NULL;
-    struct td_wei owed, shares;
+    struct td_wei owed, shares, refunds;
     struct td_addr account;
     struct rewards r;
     uint64_t next, count;
     if ((named == NULL && !session_load_key(s)) ||
         !session_address_option(s, "ADDRESS", named, &account))
         return false;
-    const bool good = open_rewards(&r, s, &account) && read_sums(&r, &owed, &shares) &&
+    const bool good = open_rewards(&r, s, &account) && read_sums(&r, &owed, &shares, &refunds) &&
                       read_undistributed(&r, &next, &count);
     close_rewards(&r);
     if (!good)
@@ -318,10 +315,12 @@ bool gov_rewards_show(struct l1_session *s)
     session_say(s, "owed           %s", session_ether_print(text, &owed));
     session_say(s, "uncollected    %s, of its validators' sets",
                 session_ether_print(text, &shares));
+    session_say(s, "refunds        %s, of its commits", session_ether_print(text, &refunds));
     session_say(s, "undistributed  %" PRIu64 " settled proofs, which may add to both", count);
     session_put_address(s->result, "account", &account);
     session_put_amount(s->result, "owed", &owed);
     session_put_amount(s->result, "uncollected", &shares);
+    session_put_amount(s->result, "refunds", &refunds);
     session_put_number(s->result, "undistributedProofs", count);
     return true;
 }
@@ -372,6 +371,30 @@ static bool claim_one(struct rewards *r, const struct td_addr *to, struct sessio
     return true;
 }
 
+/* The forwarder pays only the account itself.  `tandem settle` leaves what is not worth its gas. */
+static bool claim_refund(struct rewards *r, struct td_wei *paid)
+{
+    struct l1_session *s = r->s;
+    char name[32] = "refund";
+    struct session_step step = {
+        .name = name, .preparatory = true, .call.to = r->payers.list[r->index].refunds};
+    struct td_wei amount;
+    struct td_writer w;
+    if (!read_refund(r, &amount))
+        return false;
+    if (td_wei_is_zero(&amount))
+        return true;
+    qualify(r, name, sizeof name);
+    td_writer_init(&w, s->calldata, sizeof s->calldata);
+    abi_refunds_claim(&w, s->chain_id, r->account);
+    step.call.data = td_bytes_of(s->calldata, w.len);
+    if (!session_try(s, &step))
+        return false;
+    return step.refused
+               ? l1_revert_is(step.reason, "NothingOwed") || session_refused(s, name, step.reason)
+               : add(r, paid, &amount);
+}
+
 static bool warn_of_undistributed(struct rewards *r)
 {
     uint64_t next, waiting;
@@ -389,14 +412,14 @@ static bool claim(struct rewards *r, const struct td_addr *to, uint64_t proofs)
 {
     struct l1_session *s = r->s;
     char text[NODE_AMOUNT_TEXT_BYTES], address[TD_ADDR_TEXT_BYTES];
-    struct td_wei paid = td_wei_of_u64(0);
+    struct td_wei paid = {}, refunded = {};
     const bool is_cold = s->cold.file != NULL; /* `tandem settle` distributes too */
     bool distributed = true, sent = false;
     td_addr_print(address, to);
     if (!session_begin(s, "rewards claim %s", address) || (is_cold && !warn_of_undistributed(r)))
         return false;
     /* The present one first: a replaced one may obey the freeze of a replaced council. */
-    for (r->index = 0; r->index < r->count; r->index++) {
+    for (r->index = 0; r->index < r->payers.count; r->index++) {
         char name[32] = "claim";
         struct session_step step = {.name = name};
         bool started;
@@ -407,17 +430,21 @@ static bool claim(struct rewards *r, const struct td_addr *to, uint64_t proofs)
          * owed. */
         if (r->index == 0 && !started && !is_cold)
             distributed = distribute(r, proofs);
-        if (!claim_one(r, to, &step, started, &paid, &sent))
+        if (!claim_refund(r, &refunded) || !claim_one(r, to, &step, started, &paid, &sent))
             return false;
     }
-    if (sent && is_cold)
+    const bool refunds = !td_wei_is_zero(&refunded);
+    if (is_cold && (sent || refunds))
         return true;
+    if (refunds)
+        session_say(s, "refunded %s to this account", session_ether_print(text, &refunded));
     if (sent)
         session_say(s, "paid %s to %s", session_ether_print(text, &paid), address);
-    else
+    else if (!refunds)
         session_say(s, "nothing is owed to this account");
     session_end(s);
     session_put_amount(s->result, "claimed", &paid);
+    session_put_amount(s->result, "refunded", &refunded);
     return distributed;
 }
 
