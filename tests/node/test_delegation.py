@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A delegator's actions in @tandem/viem, and the portal's page for them in Chromium.
+"""A delegator's actions in @tandem/viem, in the portal in Chromium, and by the manual's commands.
 Usage: test_delegation.py TANDEM. With SCREENSHOTS=DIR in the environment, the pages are saved there."""
 import re
 import shutil
@@ -10,7 +10,7 @@ from tests.lib.anvil import NO_FOUNDRY
 from tests.lib.counted import run_counted
 from tests.lib.network import Network
 from tests.lib.package import Project
-from tests.lib.paths import ANVIL, CAST, scratch
+from tests.lib.paths import ANVIL, CAST, ROOT, scratch
 from tests.lib.portal import Portal, build_portal
 from tools.lib.abi import ETHER, address_of, calldata, topic, words
 
@@ -138,14 +138,22 @@ class Delegation(unittest.TestCase):
         self.net.warp(UNBOND_S)
         self.assertNotIn("Error", self.net.await_end(script))
 
-    def test_7_earlier_contracts_are_named(self):
+    def test_7_the_manuals_commands(self):
+        net, user = self.net, self.net.accounts[4]
+        pool = net.await_end(self.script("open", "the manual's pool")).split()[-1]
+        lines = re.findall(r"^tandem (pool .*)", (ROOT / "docs/use/delegate.md").read_text(), re.M)
+        for line in lines:
+            net.run_at(0, *({'"$POOL"': pool, "key": user.file}.get(word, word) for word in line.split()))
+        self.assertEqual(net.l1.read(pool, "positionOf(address)", user.address)[:3], [0, 0, 8 * ETHER])
+
+    def test_8_earlier_contracts_are_named(self):
         l1, chain = self.net.l1, self.net.chain
         rewards = l1.address(chain, "rewards()")
         l1.set_code(l1.address(rewards, "pools()"), NO_POOLS)
         for name, address in ("registry", l1.address(chain, "registry()")), ("rewards", rewards):
             l1.set_code(address, REVERTS)
             self.reload("")
-            self.page.awaits("#pools .notice", f"has the {name}", "of release 0.5", "governance")
+            self.assertRegex(self.page.shows("of release 0.5"), f"has the {name} .* governance")
 
 
 if __name__ == "__main__":

@@ -5,7 +5,6 @@ import {
   type MulticallParameters,
   type MulticallReturnType,
   getAddress,
-  isAddressEqual,
   zeroAddress,
 } from "viem";
 import { getBlockNumber, multicall, readContract } from "viem/actions";
@@ -66,7 +65,10 @@ export async function freshBlock({ l1 }: BridgeClient): Promise<bigint> {
   return own > head ? own : head;
 }
 
-/** In few requests, also on an L1 without Multicall3. */
+/**
+ * In few requests, also on an L1 without Multicall3. The first call must never revert: with `allowFailure`, it tells a
+ * failure of the endpoint from those of the others.
+ */
 export function readAll<const Calls extends readonly unknown[], Fails extends boolean = false>(
   { l1 }: BridgeClient,
   blockNumber: bigint,
@@ -75,7 +77,12 @@ export function readAll<const Calls extends readonly unknown[], Fails extends bo
 ): Promise<MulticallReturnType<Calls, Fails>> {
   // Without the contract, the answer must fit into the size of a contract's code.
   const options = { blockNumber, allowFailure, batchSize: 2048, deployless: !l1.chain.contracts?.multicall3 };
-  return despiteLag(() => multicall(l1, { ...options, contracts: contracts as ContractFunctionParameters[] })) as never;
+  return despiteLag(async () => {
+    const results = await multicall(l1, { ...options, contracts: contracts as ContractFunctionParameters[] }),
+      error = allowFailure && (results[0] as { error?: Error }).error;
+    if (error) throw error;
+    return results as never;
+  });
 }
 
 /** The chain's present one, which must be able to pay out part of a stake. */
@@ -157,8 +164,9 @@ export async function getPool(client: BridgeClient, { pool }: PoolId): Promise<P
       { ...own, functionName: "sharedOut" },
     ],
   );
-  const registry = { address, abi: registryAbi } as const;
-  const [[key, [, totalWeight], delay, [, , , since], penalty, operators], [capacity, push, admission]] =
+  const registry = { address, abi: registryAbi } as const,
+    { chain } = await getContracts(client);
+  const [[key, [, totalWeight], delay, [, , , since], penalty, operators], [present, capacity, push, admission]] =
     await Promise.all([
       readAll(client, blockNumber, [
         { ...registry, functionName: "validatorOf", args: [validator] },
@@ -172,6 +180,7 @@ export async function getPool(client: BridgeClient, { pool }: PoolId): Promise<P
         client,
         blockNumber,
         [
+          { ...chain, functionName: "registry" },
           { ...own, functionName: "capacity" },
           { ...own, functionName: "push" },
           { ...own, functionName: "admit" },
@@ -179,13 +188,8 @@ export async function getPool(client: BridgeClient, { pool }: PoolId): Promise<P
         true,
       ),
     ]);
-  const [present] = await readAll(client, blockNumber, [
-      { ...(await getContracts(client)).chain, functionName: "registry" },
-    ]),
-    isOpen = key.state === ACTIVE && isAddressEqual(present, address);
-  // With failures allowed, one of the endpoint looks like a revert.
-  if (isOpen && capacity.error) throw capacity.error;
-  const [room, roomAtOnce] = capacity.result ?? [0n, 0n],
+  const isOpen = key.state === ACTIVE && present.result === address,
+    [room, roomAtOnce] = capacity.result ?? [0n, 0n],
     leftAt = since || (key.state !== ACTIVE && key.amount > 0n ? key.leftAt : 0n);
   return {
     address: own.address,
