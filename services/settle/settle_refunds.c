@@ -1,7 +1,8 @@
 /* Commits through the forwarder, and their refunds (settlement/contracts/stake/Refunds.sol).
  *
  * A commit is built and tried as the chain's own call.  Only when it is ready to go is it wrapped,
- * and only for its first try.  So whatever ails the forwarder costs a refund, and no commit. */
+ * and as a rule only for its first try.  So whatever ails the forwarder costs a refund, and no
+ * commit. */
 #include <string.h>
 
 #include "services/settle/settle_internal.h"
@@ -60,15 +61,24 @@ static bool find_forwarder(struct settle *s, struct abi_refunds_account_of_resul
     return !account->named || use_forwarder(s, refunds);
 }
 
+/* A batch that L1 has dropped begins anew.  A try that lacked gas is repeated once as it was, since
+ * the sender gives more only to the same function of the same contract. */
+static bool may_forward(struct settle *s, const struct settle_offer *o)
+{
+    struct l1_progress last;
+    const bool has_tried = l1_sender_last_try(s->txmgr.sender, o->name, &last) == TD_OK;
+    const struct l1_failure *failure = l1_sender_failure(s->txmgr.sender, o->name);
+    if (!td_hash_eq(&s->refunds.batch, &o->batch.hash))
+        return !has_tried || last.outcome == L1_DONE;
+    return has_tried && last.reverts == 1 && !last.cancelled && failure != NULL &&
+           failure->out_of_gas;
+}
+
 void settle_put_commit(struct settle *s, const struct settle_offer *o)
 {
     struct abi_refunds_account_of_result account;
     struct settle_refunds *r = &s->refunds;
-    struct l1_progress last;
-    const bool is_first = !td_hash_eq(&r->batch, &o->batch.hash) &&
-                          (l1_sender_last_try(s->txmgr.sender, o->name, &last) != TD_OK ||
-                           last.outcome == L1_DONE); /* of a batch that L1 has dropped since */
-    if (!is_first || !settle_read_payers(s) || !find_forwarder(s, &account) ||
+    if (!may_forward(s, o) || !settle_read_payers(s) || !find_forwarder(s, &account) ||
         td_addr_is_zero(&r->forwarder)) {
         settle_put(s, o);
         return;
@@ -84,7 +94,8 @@ void settle_put_commit(struct settle *s, const struct settle_offer *o)
                        gas <= direct->gas + direct->gas / 8u + FORWARD_GAS_MAX;
     if (!works && direct->result == L1_ESTIMATE_OK)
         settle_warn(s, NODE_T_FORWARDER_FAILS, "a commit goes directly, without a refund", o->name);
-    r->batch = o->batch.hash;
+    if (works)
+        r->batch = o->batch.hash;
     settle_put(s, works ? &wrapped : o);
     settle_money_look_soon(s);
 }
@@ -117,6 +128,10 @@ static bool name_account(struct settle *s, const struct td_addr *refunds)
 static void see_to_name(struct settle *s, const struct td_addr *refunds)
 {
     bool is_bonded = false;
+    if (settle_claims(s, &s->signers).is_standby) { /* the one name is the active node's */
+        say_not_refunded(s, "");
+        return;
+    }
     if (!td_addr_is_zero(refunds) && !td_addr_is_zero(&s->money.owner) &&
         node_l1_view(&s->l1, &s->money.query.registry,
                      abi_registry_bonded(s->config.validator, &is_bonded)) != TD_OK)

@@ -165,6 +165,7 @@ void settle_reward(struct settle *s)
     snprintf(o.name, sizeof o.name, "%s %" PRIu64, node_l1_call_name(o.kind), r->proof);
     if (r->cursor_len == 0 || !l1_sender_may_try(s->txmgr.sender, o.name))
         return;
+    o.call.needs_reserve = true; /* a commit ahead of it gives it a refund to cover */
     td_writer_init(&o.data, s->calldata, sizeof s->calldata);
     abi_rewards_distribute(&o.data, s->config.genesis->chain_id,
                            td_bytes_of(r->cursor, r->cursor_len));

@@ -213,7 +213,7 @@ static uint64_t simulated_gas(struct scenario_l1 *l, const json_t *tx, uint64_t 
     return gas;
 }
 
-/* The scenario's own deposits have a fixed limit, and a commit has a reserve. */
+/* The scenario's own deposits have a fixed limit, and commits and rewards have a reserve. */
 static void note_gas(struct scenario_run *r, const json_t *tx, const struct l1_receipt *receipt,
                      enum node_l1_call call)
 {
@@ -223,12 +223,13 @@ static void note_gas(struct scenario_run *r, const json_t *tx, const struct l1_r
         strcasecmp(from, DEPOSITOR) == 0 || !testnet_quantity(&limit, json_object_get(tx, "gas")))
         return;
     struct l1_head head;
-    if (call == NODE_L1_COMMIT && r->l1.slot_gas == 0 &&
+    const bool has_reserve = call == NODE_L1_COMMIT || call == NODE_L1_REWARD;
+    if (has_reserve && r->l1.slot_gas == 0 &&
         (l1_rpc_head(r->l1.at.rpc, L1_LATEST, &head) != TD_OK ||
          l1_rpc_slot_gas(r->l1.at.rpc, &(struct td_addr){{1}}, &head, &r->l1.slot_gas) != TD_OK))
         return;
     const uint64_t reserve = l1_gas_limit(L1_RESERVE_SLOTS * r->l1.slot_gas);
-    if (call == NODE_L1_COMMIT && limit > reserve)
+    if (has_reserve && limit > reserve)
         limit -= reserve;
     const uint64_t simulated = call == NODE_L1_COMMIT && testnet_l1_is(&r->net, TESTNET_HARDHAT)
                                    ? simulated_gas(&r->l1, tx, receipt->block)
@@ -266,11 +267,12 @@ static void take_transaction(struct scenario_run *r, const json_t *tx, uint64_t 
     uint8_t selector[4];
     if (input == NULL || hash == NULL || !receipt_of(&r->l1, hash, &receipt))
         return;
-    const enum node_l1_call call =
-        strlen(input) >= 10 && td_hex_decode_fixed(selector, 4, TD_HEX_PREFIXED, input, 10) == TD_OK
-            ? node_l1_call_of(selector)
-            : NODE_L1_CALLS;
-    if (r->first == NULL)
+    const bool has_selector = strlen(input) >= 10 &&
+                              td_hex_decode_fixed(selector, 4, TD_HEX_PREFIXED, input, 10) == TD_OK;
+    const enum node_l1_call call = has_selector ? node_l1_call_of(selector) : NODE_L1_CALLS;
+    /* All daemons estimate `name` at once, and only the first pays for the chain's book. */
+    if (r->first == NULL &&
+        !(has_selector && l1_abi_is_call(&ABI_REFUNDS_NAME, td_bytes_of(selector, 4))))
         note_gas(r, tx, &receipt, call);
     if (call == NODE_L1_CALLS || is_for_other_chain(r, tx, call))
         return;

@@ -322,7 +322,8 @@ class Osaka(Case):
 
     def test_a_reward_follows_although_the_status_was_a_block_ahead_of_the_proof(self):
         """While anvil mines, it may answer a call at the previous block from the new state."""
-        proof_of, finalized_at, lagged = calldata("proofOf(uint64)"), 2 + 6 * 64 - 1, []
+        proof_of = calldata("proofOf(uint64)", self.l1.read(CHAIN, "proofs()")[1])  # the next one
+        finalized_at, lagged = 2 + 6 * 64 - 1, []
 
         def lag_once(method, params):
             if method == "eth_call" and params[0]["data"].startswith(proof_of) and not lagged:

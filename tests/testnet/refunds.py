@@ -174,7 +174,7 @@ class Refunds(Case):
 
 class Pool(Case):
     """The spare node's own account operates the pool."""
-    OPTIONS = "--stake", 5, "--spare", 1, "--epoch-length", 64
+    OPTIONS = "--stake", 5, "--spare", 1, "--epoch-length", 64, "--block-interval", 500
     NODE = 4
 
     def position(self):
@@ -196,7 +196,7 @@ class Pool(Case):
         wait_for("the redemption is paid", lambda: self.position()["claimable"] >= ETHER // 4, 600)
 
         self.assertEqual(self.l1.logs(pool, topic("Paid(uint256,uint256)")), [], "the pay so far is not worth its gas")
-        self.send(net.chain, "request(uint8,address,uint64,bytes)", 0, FRIEND, 2_000_000, b"", value=ETHER)  # its fee
+        self.send(net.chain, "request(uint8,address,uint64,bytes)", 0, FRIEND, 8_000_000, b"", value=ETHER)  # its fee
         wait_for("the pool's pay", lambda: self.l1.logs(pool, topic("Paid(uint256,uint256)")))
 
         net.stop("services", 5 + self.NODE)

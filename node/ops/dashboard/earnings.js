@@ -13,6 +13,10 @@ const inEther = wei => wei === undefined ? "–" : scaled(BigInt(wei) / GWEI, 9,
 const gasOf = (spent, day) =>
   spent?.length && day >= spent[0][0] ? BigInt(spent.find(([one]) => one === day)?.[1] ?? 0) * GWEI : undefined;
 
+const refundFacts = ({ refunds, days }) => !refunds ? [] : [
+  ["Refunded in these days", inEther(days.reduce((sum, d) => sum + BigInt(d.refunded), 0n))],
+  ["Refunds to claim", inEther(refunds.credit)], ["Refunds not covered yet", inEther(refunds.uncovered)]];
+
 // `isOwn`: this node's, whose proofs and gas are known too. Days before `firstDay` are left out unless they have pay.
 export async function earningsCards(status, address, isOwn, firstDay) {
   if (!status.l1_origin) return [];
@@ -28,8 +32,7 @@ export async function earningsCards(status, address, isOwn, firstDay) {
   const silence = isOwn && silenceText(status);
   return [
     card("Earnings", facts(["Earned in all", inEther(read.earned)], ["Not collected yet", inEther(read.uncollected)],
-      ...read.refunds ? [["Refunded in these days", inEther(read.days.reduce((sum, d) => sum + BigInt(d.refunded), 0n))],
-        ["Refunds to claim", inEther(read.refunds.credit)], ["Refunds not covered yet", inEther(read.refunds.uncovered)]] : []),
+      ...refundFacts(read)),
       days.length > 0 && make("div", "earnings", table(["Day", "Earned", ...isOwn ? ["Proving", "Gas on L1"] : []],
         days.map(d => [d.date, ...[d.earned, ...isOwn ? [d.proving, d.gas] : []].map(inEther)]))),
       make("p", "dim", `What L1 had distributed by ${time(1000 * read.l1Time)}, as in `,
