@@ -12,7 +12,8 @@ SCOPE = {
               "legacy/Migration"),
     "governance": ("chain/Council", "chain/ICouncil", "chain/Scheduler", "chain/Timelock", "chain/VerifierHub",
                    "chain/MessageHub"),
-    "registry": ("chain/Registry", "chain/IRegistry", "chain/Sets", "chain/Evidence", "chain/EvidenceVerifier"),
+    "registry": ("chain/Registry", "chain/IRegistry", "chain/Sets", "chain/Evidence", "chain/EvidenceVerifier",
+                 "chain/Penalties"),
     "rewards": ("chain/Rewards",),
     "factory": ("chain/ChainFactory", "chain/ChainProxy", "chain/GenesisFiles"),
     "bridge": ("bridge/Bridge", "bridge/IBridge", "bridge/L2Bridge", "bridge/IL2Bridge", "bridge/L2Code",
@@ -24,6 +25,7 @@ OUTSIDE = {
                   "Quintic", "Transcript", "Weights", "WrapVerifier", "chain/Poseidon2", "chain/Statement"),
     "TEE factor": ("chain/TeeFactor", "chain/TdxQuote"),
     "pinned": ("pinned/Advance", "pinned/Escrow", "pinned/EveryLayer", "pinned/Lockbox", "pinned/Mirror"),
+    "pools and refunds": ("stake/Pool", "stake/Pools", "stake/Refunds"),
     "applications": ("bridge/Gateway", "bridge/TestReceiver", "bridge/TestToken"),
 }
 

@@ -29,11 +29,14 @@ UPDATE = "--update" in sys.argv[1:]
 GAS = ROOT / "tests/settlement/gas.txt"
 L1 = ROOT / "tests/settlement/l1"
 REPLACEABLE = ["Chain", "ChainExtension", "CommitLib", "ProofLib", "EraLib", "Bridge", "Council", "Scheduler",
-               "Registry", "EvidenceVerifier", "Rewards", "ChainFactory", "TeeFactor"]
+               "Registry", "EvidenceVerifier", "Penalties", "Rewards", "Refunds", "Pools", "Pool",
+               "ChainFactory", "TeeFactor"]
 CONTRACTS = [*REPLACEABLE, "VerifierHub", "MessageHub", "Timelock", "L2Code", "Advance", "Lockbox"]
 # The suites in tests/settlement/bridge that report gas, and how the names of those tests end.
 BRIDGE_GAS = {"Bridge": "the_bridge", "Transfers": "many_chains", "Advance": "orders", "Lockbox": "mirrors"}
-CREATES = {"Chain": "ChainExtension", "Registry": "EvidenceVerifier"}
+STAKE_GAS = {"Pool.t.sol:PoolGasTest": "a_pool", "Refunds.t.sol:RefundsTest": "refunds"}
+CREATED_TOGETHER = [("Chain", "ChainExtension"), ("Registry", "EvidenceVerifier", "Penalties"),
+                    ("Rewards", "Refunds", "Pools", "Pool")]
 RELEASE = L1 / "release-0.1"
 # By release: what a commit, proof, deposit or claim may cost, as a multiple of its figure in released_gas.json.
 GAS_GROWTH_MAX = {"0.2": 1.1, "0.3": 1.06}
@@ -141,6 +144,9 @@ class Contracts(unittest.TestCase):
         for suite, topic in BRIDGE_GAS.items():
             results = self.suites()[f"tests/settlement/bridge/{suite}.t.sol:{suite}Test"]["test_results"]
             logs += [line.rsplit(": ", 1) for line in results[f"test_gas_of_{topic}()"]["decoded_logs"]]
+        for suite, topic in STAKE_GAS.items():
+            results = self.suites()[f"tests/settlement/stake/{suite}"]["test_results"]
+            logs += [line.rsplit(": ", 1) for line in results[f"test_gas_of_{topic}()"]["decoded_logs"]]
         rows = [("transaction", "gas"), *logs, ("", ""), ("contract", "bytes"), *((c, code_bytes(c, c)) for c in CONTRACTS)]
         self.compare("\n".join([*(f"{what:<17} {figure:>9}".rstrip() for what, figure in rows), ""]), L1 / "gas.txt")
         now = {what.strip(): int(figure) for what, figure in logs}
@@ -171,8 +177,8 @@ class Contracts(unittest.TestCase):
     def test_replaceable_contracts_have_room_for_a_repair(self):
         for name in REPLACEABLE:
             self.assertLessEqual(code_bytes(name, name), CODE_BYTES_MAX - 2000, name)
-        for pair in CREATES.items():
-            self.assertLessEqual(sum(code_bytes(name, name) for name in pair), CREATED_BYTES_MAX, pair)
+        for names in CREATED_TOGETHER:
+            self.assertLessEqual(sum(code_bytes(name, name) for name in names), CREATED_BYTES_MAX, names)
 
     def test_every_contract_fits_l1(self):
         """forge's tests deploy code of any size."""

@@ -3,14 +3,12 @@
 
     test_reverts.py [N] L1_ROUTINES      with N, only every Nth revert
 
-The compiler is slow, so a copy of the contracts is compiled once. There, each revert happens only if the calldata is
-shorter than a large number of its own, which is always so. Replacing that number by 0 in the compiled code deletes the
-revert. The copy and the results stay in the build folder, so that an interrupted run goes on where it was."""
+In a switched copy of the contracts, each revert has a switch that deletes it. The copy and the results stay in the
+build folder, so that an interrupted run goes on where it was."""
 import hashlib
 import json
 import pathlib
 import re
-import shutil
 import sys
 import unittest
 from typing import NamedTuple
@@ -19,12 +17,13 @@ from tests.lib.anvil import NO_FOUNDRY
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.paths import FORGE, ROOT
 from tests.settlement.chain import QUICK
+from tests.settlement.switched import Copy
 from tools.lib.process import run
 
 ROUTINES = pathlib.Path(sys.argv.pop()).resolve()
 ONE_IN = int(sys.argv[1]) if sys.argv[1:] else 1
 COPY = ROUTINES.parent / "reverts"
-VECTORS, ARTIFACTS, RESULTS = COPY / "build/vectors", COPY / "build/forge/out", COPY / "results.json"
+VECTORS, RESULTS = COPY / "build/vectors", COPY / "results.json"
 VERIFIERS = sorted((ROOT / "settlement/contracts").glob("*.sol"))
 
 # Each revert without which all tests pass, and why no test can need it.
@@ -79,29 +78,9 @@ def with_switches(file, text):
     return "".join([*pieces, text[done:]]), reverts
 
 
-def copy_with_imports(path):
-    target = COPY / path.relative_to(ROOT)
-    if not target.exists():
-        target.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(path, target)
-        for name in re.findall(r'from "(\.[^"]*)";', path.read_text()):
-            copy_with_imports((path.parent / name).resolve())
-
-
 def make_copy():
-    """Returns the reverts. The copy starts with what forge has compiled already."""
-    if not COPY.exists() and (ROOT / "build/forge").exists():
-        for folder in ("out", "cache"):
-            shutil.copytree(ROOT / "build/forge" / folder, COPY / "build/forge" / folder)
-    for folder in ("settlement", "tests", "node_modules"):
-        shutil.rmtree(COPY / folder, ignore_errors=True)
-    for folder in ("settlement/contracts", "node_modules/@openzeppelin"):
-        shutil.copytree(ROOT / folder, COPY / folder)
-    for name in TESTS:
-        copy_with_imports(ROOT / "tests/settlement" / name)
-    shutil.copy(ROOT / "foundry.toml", COPY)
-    (COPY / "tools").unlink(missing_ok=True)
-    (COPY / "tools").symlink_to(ROOT / "tools")
+    """Returns the copy and its reverts."""
+    copy = Copy(COPY, [ROOT / "tests/settlement" / name for name in TESTS])
     reverts = []
     for path in VERIFIERS:
         text, found = with_switches(path.name, path.read_text())
@@ -110,7 +89,7 @@ def make_copy():
     VECTORS.mkdir(parents=True, exist_ok=True)
     run(ROUTINES.with_name("l1_vectors"), VECTORS, *QUICK)
     run(ROUTINES, VECTORS, 1, 1)
-    return reverts
+    return copy, reverts
 
 
 def digest_of_inputs():
@@ -118,33 +97,12 @@ def digest_of_inputs():
     return hashlib.sha256(b"".join(hashlib.sha256(p.read_bytes()).digest() for p in paths if p.is_file())).hexdigest()
 
 
-def failing_tests():
-    """Those of the first group that has any. A run that gives no results is an error, and no failing test."""
+def failing_tests(copy):
+    """Those of the first group that has any."""
     for group in GROUPS:
-        done = run(FORGE, "test", "--json", "--match-contract", *group, env={"L1_VECTORS": VECTORS}, cwd=COPY,
-                   code=None)
-        results = [item for suite in done.json().values() for item in suite["test_results"].items()]
-        assert results, f"no test matches {group}"
-        if failed := sorted(name for name, result in results if result["status"] != "Success"):
+        if failed := copy.failing("--match-contract", *group, env={"L1_VECTORS": VECTORS}):
             return failed
     return []
-
-
-def restore_artifacts():
-    for original in ARTIFACTS.rglob("*.original"):
-        original.replace(original.with_suffix(".json"))
-
-
-def failing_without(revert):
-    """forge reads the compiled code from the artifacts, and does not notice that they have changed."""
-    paths = [path for path in ARTIFACTS.rglob("*.json") if revert.number in path.read_text()]
-    assert paths, f"no compiled code has {revert.name}"
-    for path in paths:
-        original = path.rename(path.with_suffix(".original"))
-        path.write_text(original.read_text().replace(revert.number, "0" * 64))
-    failed = failing_tests()
-    restore_artifacts()
-    return failed
 
 
 class Reverts(unittest.TestCase):
@@ -158,18 +116,18 @@ class Reverts(unittest.TestCase):
         self.assertEqual(changed, "if (a) {}\n{} // revert\nassembly {{ {} }}\n".format(*parts))
 
     def test_only_the_listed_reverts_can_be_deleted(self):
-        everything = make_copy()
+        copy, everything = make_copy()
         reverts = everything[::ONE_IN]
         left_out = {revert.name for revert in everything if revert not in reverts}
-        restore_artifacts()  # after an interruption
-        run(FORGE, "build", "--quiet", cwd=COPY, timeout=None)
+        copy.build()
         digest = digest_of_inputs()
         results = json.loads(RESULTS.read_text()).get(digest, {}) if RESULTS.exists() else {}
         if not results:
-            self.assertEqual(failing_tests(), [], "tests fail although no revert is deleted")
+            self.assertEqual(failing_tests(copy), [], "tests fail although no revert is deleted")
         for revert in reverts:
             if revert.name not in results:
-                results[revert.name] = failing_without(revert)
+                with copy.turned(revert.number):
+                    results[revert.name] = failing_tests(copy)
                 RESULTS.with_suffix(".new").write_text(json.dumps({digest: results}))
                 RESULTS.with_suffix(".new").replace(RESULTS)
             print(revert.name, "\n    without it, these fail:", ", ".join(results[revert.name]) or "none", flush=True)

@@ -238,14 +238,15 @@ contract ReentryTest is BridgeWorld {
 
     function test_stake_is_slashed_once() external onAll {
         bytes memory call = _slashing(_leaver());
-        require(_refusedAgain(address(registry), 0, call, IRegistry.AlreadySlashed.selector) == 0.2 ether, "tenth");
+        require(_refusedAgain(address(registry), 0, call, IRegistry.AlreadySlashed.selector) == _reward(), "once");
     }
 
     function test_stake_is_not_slashed_within_its_withdrawal() external onAll {
         Wallet memory w = _leaver();
         payee.arm(address(registry), 0, _slashing(w));
         registry.withdraw(w.addr);
-        _requireRefused(IRegistry.Unknown.selector);
+        // Today's registry takes the evidence, and has nothing left to pay for it.
+        if (!_inProportion()) _requireRefused(IRegistry.Unknown.selector);
         require(address(payee).balance == 2 ether, "sum");
     }
 
@@ -253,8 +254,17 @@ contract ReentryTest is BridgeWorld {
         Wallet memory w = _leaver();
         payee.arm(address(registry), 0, abi.encodeCall(IRegistry.withdraw, (w.addr)));
         _run(address(registry), 0, _slashing(w));
-        _requireRefused(IRegistry.Unknown.selector);
-        require(address(payee).balance == 0.2 ether, "tenth");
+        _requireRefused(_inProportion() ? IRegistry.Locked.selector : IRegistry.Unknown.selector);
+        require(address(payee).balance == _reward(), "once");
+    }
+
+    /// Whether the registry is today's. An earlier release's takes all of a culprit's stake, and pays a tenth.
+    function _inProportion() private view returns (bool today) {
+        (today,) = address(registry).staticcall(abi.encodeCall(registry.penalties, ()));
+    }
+
+    function _reward() private view returns (uint256) {
+        return _inProportion() ? 0.004 ether : 0.2 ether;
     }
 
     /// A key of the payee whose 2 ether can be withdrawn. It has a second one, so that the registry could pay twice.

@@ -56,9 +56,12 @@ contract RegistryTest is System {
 
     function test_stake_is_weighed_in_whole_units() external {
         address who = wallets[0].addr;
+        CHEATS.deal(USER, 1 ether);
         CHEATS.expectRevert(IRegistry.TooLittle.selector);
+        CHEATS.prank(USER);
         registry.stake{value: 0.4 ether}(who);
-        registry.stake{value: 1.5 ether}(who);
+        registry.stake{value: 0.4 ether}(who); // the owner may
+        registry.stake{value: 1.1 ether}(who);
         require(registry.validatorOf(who).weight == 4, "weight");
         registry.stake{value: 0.5 ether}(who);
         require(registry.validatorOf(who).weight == 5, "with the rest");
@@ -221,14 +224,17 @@ contract RegistryTest is System {
         return bytes.concat(hex"02", _vote(w, 1, "a"), _vote(w, 1, "b"));
     }
 
-    function test_who_signs_two_votes_loses_all() external {
+    function test_who_signs_two_votes_leaves_for_good() external {
         Wallet memory w = wallets[3];
         bytes memory evidence = _twoVotes(w);
         uint256 held = address(registry).balance;
         CHEATS.prank(address(0xbeef));
         registry.slash(evidence);
-        require(address(0xbeef).balance == 0.3 ether, "a tenth is the reporter's");
-        require(address(registry).balance == held - 3 ether, "the rest is burnt");
+        require(address(0xbeef).balance == 0.006 ether, "0.2 % are the reporter's");
+        require(
+            address(registry).balance == held - 0.006 ether && registry.penalty(w.addr) / 1e9 == 1.5 gwei,
+            "a sixth loses half"
+        );
         require(_state(w.addr) == ValidatorState.Slashed, "state");
         CHEATS.expectRevert(IRegistry.AlreadySlashed.selector);
         registry.slash(evidence);
@@ -242,9 +248,7 @@ contract RegistryTest is System {
         Wallet memory w = wallets[3];
         registry.unstake(w.addr);
         registry.slash(_twoVotes(w));
-        _wait(100 * DAY);
-        CHEATS.expectRevert(IRegistry.Unknown.selector);
-        registry.withdraw(w.addr);
+        require(registry.penalty(w.addr) >= 1.5 ether, "no penalty");
         (uint256 count, uint256 weight) = registry.active();
         require(count == COUNT - 1 && weight == 15, "counted twice");
     }

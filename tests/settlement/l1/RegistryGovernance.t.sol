@@ -159,7 +159,7 @@ contract RegistryGovernanceTest is ValidatorsBase {
         r.slashBatches(era, abi.encode(a, b));
     }
 
-    function test_two_batches_of_one_number_cost_the_stake_also_in_a_later_era() external onAll {
+    function test_two_batches_of_one_number_are_slashed_also_in_a_later_era() external onAll {
         Registry r = _live();
         BatchSignature memory a = _signature(0, 5, "a");
         bytes memory pair = abi.encode(a, _signature(0, 5, "b"));
@@ -173,8 +173,8 @@ contract RegistryGovernanceTest is ValidatorsBase {
         }
         CHEATS.prank(USER);
         r.slashBatches(0, pair);
-        require(_stateOf(0) == ValidatorState.Slashed && address(r).balance == 9 ether, "not slashed");
-        require(USER.balance == 0.3 ether, "the reporter's tenth");
+        require(_stateOf(0) == ValidatorState.Slashed && r.penalty(_wallet(0).addr) == 2.25 ether, "not slashed");
+        require(USER.balance == 0.006 ether, "the reporter's");
         CHEATS.expectRevert(IRegistry.AlreadySlashed.selector);
         r.slashBatches(0, pair);
     }

@@ -299,7 +299,8 @@ contract LeavingTest is ValidatorsBase {
         registry.slashInEra(1, evidence);
         CHEATS.prank(address(0xbeef));
         registry.slash(evidence);
-        require(address(0xbeef).balance == 0.4 ether, "a tenth of both parts");
+        // The registry that an upgrade from release 0.1 gives is release 0.2's, which pays a tenth.
+        require(address(0xbeef).balance == (datedAbsence ? 0.008 ether : 0.4 ether), "of both parts");
         require(_stateOf(0) == ValidatorState.Slashed && _active().length == 3, "still active");
         CHEATS.expectRevert(IRegistry.AlreadySlashed.selector);
         registry.slashInEra(0, evidence);

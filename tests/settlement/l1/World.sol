@@ -226,10 +226,9 @@ abstract contract World {
 
     function _setHash(uint256 set, uint64 epoch) internal view returns (bytes32) {
         (address code,) = registry.sets(set);
-        bytes memory all = code.code;
-        bytes memory entries = new bytes(all.length - 2);
-        for (uint256 i = 2; i < all.length; ++i) {
-            entries[i - 2] = all[i];
+        bytes memory entries = new bytes(code.code.length - 2);
+        assembly ("memory-safe") {
+            extcodecopy(code, add(entries, 32), 2, mload(entries))
         }
         return keccak256(abi.encodePacked(epoch, entries));
     }

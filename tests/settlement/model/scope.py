@@ -51,9 +51,11 @@ REASONS = {
     "MessageHub.publish": "Only a chain's call counts, which is part of the action finalize.",
     "Registry.initialize Registry.register Registry.stake Registry.admit Registry.appoint Registry.setGatekeeper":
         "They add weight. Any quorum of the model may be dishonest, however it came about: Validators, ClosedRegistry.",
+    "Registry.reduce": "The model's validators have no weights. What a part of a stake must keep: Reduce.",
+    "Bridge.switchRewards Rewards.takeOver": "They hand a chain's fees to another contract: Switch.",
     "Registry.evict": "It has the effect of unstake, on the other members' dated signatures: Validators.",
     "Registry.slash Registry.slashInEra Registry.slashBatches":
-        "They take stake for two conflicting signatures. No property of the model counts on a penalty: Validators.",
+        "They take stake for two conflicting signatures. No property of the model counts on a penalty: Penalties.",
     "Rewards.claim Rewards.claimFor Rewards.collect Rewards.distribute":
         "They share out fees, and change no chain's batches, eras or requests: property 22.",
     "ChainFactory.create ChainFactory.start ChainFactory.startWithCapacity ChainFactory.createSuccessor":

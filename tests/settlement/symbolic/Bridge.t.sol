@@ -272,6 +272,11 @@ contract BridgeChecks is Checks {
         _movesNothing(USER, abi.encodeCall(IBridge.declare, (chainId, genesisEther, rewards)));
     }
 
+    function check_switchRewards() public proven {
+        CHEATS.etch(RECIPIENT, hex"00");
+        _movesNothing(GOVERNOR, abi.encodeWithSignature("switchRewards(uint64,address)", CHAIN_ID, RECIPIENT));
+    }
+
     function check_createL2Bridge() public proven {
         _movesNothing(USER, abi.encodeCall(IBridge.createL2Bridge, (CHAIN_ID)));
     }

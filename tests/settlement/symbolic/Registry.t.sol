@@ -40,8 +40,15 @@ contract EvidenceStub {
     }
 }
 
-/// Property 22 for Registry: it holds all stake. A call changes the balance and one key's `amount` by the same sum, and
-/// no other key's.
+/// In place of Penalties: it answers anything.
+contract PenaltiesStub {
+    fallback(bytes calldata) external returns (bytes memory) {
+        return abi.encode(anyWei("answer"));
+    }
+}
+
+/// Property 22 for Registry: it holds all stake. A call changes the balance and one key's stake by the same sum, and no
+/// other key's. A stake is the key's `amount` and its waiting reductions, of which there are up to two.
 ///
 /// The registry is a clone, as a factory's is, with a fixed configuration: open, without gatekeeper or predecessor, and
 /// with three seats. The chain has started, and two keys are in the list of active validators. Their records, the
@@ -59,6 +66,8 @@ contract RegistryChecks is Checks {
         address code = _create("Registry", abi.encode(_config(address(0))));
         (, bytes memory verifier) = code.staticcall(abi.encodeWithSignature("evidenceVerifier()"));
         CHEATS.etch(abi.decode(verifier, (address)), address(new EvidenceStub()).code);
+        (, bytes memory penalties) = code.staticcall(abi.encodeWithSignature("penalties()"));
+        CHEATS.etch(abi.decode(penalties, (address)), address(new PenaltiesStub()).code);
         registry = IRegistry(Clones.clone(code));
         registry.initialize(_config(address(new StartedChainStub())), address(0));
         SYMBOLS.enableSymbolicStorage(address(registry));
@@ -124,10 +133,16 @@ contract RegistryChecks is Checks {
     }
 
     function _paysOut(bytes memory call) private {
+        uint256 reductions = _slot("Registry._reductions", uint160(FIRST));
+        _store(address(registry), reductions, 192, 48, _choose(0, 2) << 24); // `first` and `end`
+        for (uint256 i = 0; i < 2; ++i) {
+            _store(address(registry), uint256(keccak256(abi.encode(i, reductions + 1))), 95, 1, 0); // their sum fits
+        }
         uint256 amount = _amount(FIRST);
+        CHEATS.assume(amount <= type(uint96).max);
         _succeed(RECIPIENT, address(registry), 0, call);
         unchecked {
-            _expect(both(_amount(FIRST) == 0, address(registry).balance == held - amount));
+            _expect(both(_amount(FIRST) <= amount, address(registry).balance == held - (amount - _amount(FIRST))));
         }
         _expectIf(anyKey != FIRST, _amount(anyKey) == anyAmount);
     }
@@ -136,6 +151,10 @@ contract RegistryChecks is Checks {
 
     function check_unstake() public proven {
         _movesNothing(USER, abi.encodeCall(IRegistry.unstake, (FIRST)));
+    }
+
+    function check_reduce(uint96 amount) public proven {
+        _movesNothing(USER, abi.encodeWithSignature("reduce(address,uint96)", FIRST, amount));
     }
 
     /// By the governor. Members' signatures are only read.
@@ -161,15 +180,15 @@ contract RegistryChecks is Checks {
 
     function _config(address chain) private pure returns (RegistryConfig memory c) {
         (c.chain, c.governor, c.validatorsMax) = (chain, GOVERNOR, 3);
-        (c.unbondDelay, c.olderSetAge) = (21 days, 21 days);
+        c.olderSetAge = 21 days;
         // Powers of two, so that the solver shifts instead of dividing.
-        (c.stakeUnit, c.refillTime) = (1 << 60, 1 << 18);
+        (c.stakeUnit, c.refillTime, c.unbondDelay) = (1 << 60, 1 << 18, 1 << 21);
     }
 
     function _fillAllowance() private {
         _set(address(registry), "Registry._weight", 30);
-        _set(address(registry), "Registry._level", 0);
-        _set(address(registry), "Registry._levelAt", 0);
+        _set(address(registry), "Registry._entries.level", 0);
+        _set(address(registry), "Registry._entries.time", 0);
     }
 
     function _record(address key) private view returns (uint256) {
@@ -178,7 +197,8 @@ contract RegistryChecks is Checks {
 
     function _amount(address key) private view returns (uint256) {
         unchecked {
-            return uint128(_load(address(registry), _record(key) + 2));
+            uint256 waiting = uint96(_load(address(registry), _slot("Registry._reductions", uint160(key))));
+            return uint128(_load(address(registry), _record(key) + 2)) + waiting;
         }
     }
 

@@ -12,6 +12,7 @@ interface IRewards {
     function distribute(uint64 chainId, bytes calldata cursor) external;
     function earned(uint64 chainId, uint256 set) external view returns (uint256);
     function owed(address account) external view returns (uint256);
+    function refunds() external view returns (address);
 }
 
 /// Message hub, council, bridge, chain and registry at once. It reports any proof, and pays any amounts, whatever it is
@@ -60,6 +61,13 @@ contract NeighboursStub is Stub {
     }
 }
 
+/// In place of Refunds: it asks for any amount.
+contract RefundsStub {
+    fallback(bytes calldata) external payable returns (bytes memory) {
+        return abi.encode(anyWei("uncovered"));
+    }
+}
+
 /// Property 22 for Rewards: it holds all that it owes, which is the sum of
 ///
 ///     owed + carried + (earned - collected)
@@ -86,6 +94,7 @@ contract RewardsChecks is Checks {
     function setUp() public {
         neighbours = new NeighboursStub();
         rewards = IRewards(_create("Rewards", abi.encode(neighbours, neighbours, neighbours)));
+        CHEATS.etch(rewards.refunds(), address(new RefundsStub()).code);
         SYMBOLS.enableSymbolicStorage(address(rewards));
         bytes memory member = new bytes(53); // address and key
         CHEATS.etch(neighbours.MEMBERS(), abi.encodePacked(uint16(2), member, uint64(3), member, uint64(5)));
@@ -98,15 +107,16 @@ contract RewardsChecks is Checks {
         (anyCarried, anyCollected) = (_carried(anyChain), _collected(anyChain, anySet, anyMember));
     }
 
-    /// What has arrived and what was carried is divided among the beneficiary, the set and the next proof.
+    /// What has arrived and what was carried, less the refunds, is divided among beneficiary, set and next proof.
     function check_distribute() public proven {
         Proof memory proof = neighbours.proofOf(0);
         (uint256 owed, uint256 earned) = (rewards.owed(proof.beneficiary), rewards.earned(CHAIN_ID, proof.set));
         uint256 carried = _carried(CHAIN_ID);
         bytes memory cursor = SYMBOLS.createBytes(340, "cursor");
         _succeed(USER, address(rewards), 0, abi.encodeCall(IRewards.distribute, (CHAIN_ID, cursor)));
-        _expect(both(address(rewards).balance >= held, rewards.earned(CHAIN_ID, proof.set) >= earned));
+        _expect(rewards.earned(CHAIN_ID, proof.set) >= earned);
         unchecked {
+            _expect(either(address(rewards).balance >= held, carried >= held - address(rewards).balance));
             uint256 total = carried + (address(rewards).balance - held);
             uint256 forProver = rewards.owed(proof.beneficiary) - owed;
             uint256 forSet = rewards.earned(CHAIN_ID, proof.set) - earned;

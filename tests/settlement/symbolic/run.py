@@ -47,7 +47,7 @@ UNCHECKED = {
     "Bridge": {},
     "L2Bridge": {"upgrade": "it replaces the code"},
     "Lockbox": {"export": "it runs only on L1, where nothing is locked"},
-    "Rewards": {},
+    "Rewards": {"takeOver": "it takes and sends no ether, and writes no amount that is owed"},
     "Registry": dict.fromkeys(
         ["admit", "appoint", "initialize", "initializeSuccessor", "seal", "setGatekeeper", "takeOver"],
         "it takes and sends no ether, and writes no key's amount"),
