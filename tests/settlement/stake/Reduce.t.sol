@@ -101,12 +101,12 @@ contract ReduceTest is Staking {
         }
         (uint256 exits,) = registry.exitAllowance();
         require(exits == 20 && _available() == 33 && _weightOf(0) == 20, "drained");
-        // Halves do draw, once for each unit.
+        // Halves do draw, once for each of four units; and the capacity falls to 19.
         for (uint256 i = 0; i < 8; ++i) {
             registry.reduce(key, 0.5 ether);
         }
         (uint256 later,) = registry.exitAllowance();
-        require(later == 99 / 5 - 4, "halves");
+        require(later == 15, "halves");
     }
 
     /// In a closed era every set is retired, so three members take back most of their stake and stay in the newest set.
