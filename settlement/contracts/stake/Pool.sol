@@ -69,8 +69,6 @@ contract Pool {
     uint256 private constant INDEX_UNIT = 1e30;
     /// Open requests of an account, waiting deposits that one call admits, and a registry's waiting reductions.
     uint256 private constant STEPS_MAX = 32;
-    /// A reduction that is locked for so long beyond its delay ends the pool.
-    uint256 private constant STUCK = 21 days;
 
     address private immutable _factory = msg.sender;
 
@@ -244,19 +242,17 @@ contract Pool {
         (Registry r, address key) = (registry, validator);
         bool did = _withdraw(r, key);
         Validator memory v = r.validatorOf(key);
-        (,, uint256 count, uint256 since) = r.reductions(key);
-        // If the weights are those of an earlier set, only a change moves the chain on. The operator may be absent.
-        bool stuck = count != 0 && block.timestamp > since + _delay + STUCK;
         if (v.state != ValidatorState.Active) {
             if (v.amount == 0 && !sharedOut) {
                 did = sharedOut = true;
                 emit SharedOut();
             }
-        } else if (stuck || address(chain.registry()) != address(r)) {
+        } else if (address(chain.registry()) != address(r)) {
             r.unstake(key);
             did = true;
         } else if (block.timestamp >= reducedAt + _delay / 21) {
             (uint256 available,) = r.exitAllowance();
+            (,, uint256 count,) = r.reductions(key);
             uint96 amount = uint96(Math.min(_redeemed - _reduced, available * _unit));
             if (amount != 0 && count < STEPS_MAX) {
                 (_reduced, reducedAt, did) = (_reduced + amount, uint48(block.timestamp), true);

@@ -173,8 +173,11 @@ contract RegistryGovernanceTest is ValidatorsBase {
         }
         CHEATS.prank(USER);
         r.slashBatches(0, pair);
-        require(_stateOf(0) == ValidatorState.Slashed && r.penalty(_wallet(0).addr) == 2.25 ether, "not slashed");
-        require(USER.balance == 0.006 ether, "the reporter's");
+        require(_stateOf(0) == ValidatorState.Slashed, "not slashed");
+        // Release 0.3's registry takes everything, and pays a tenth.
+        (bool today,) = address(r).staticcall(abi.encodeCall(r.penalties, ()));
+        require(today ? r.penalty(_wallet(0).addr) == 2.25 ether : address(r).balance == 9 ether, "penalty");
+        require(USER.balance == (today ? 0.006 ether : 0.3 ether), "the reporter's");
         CHEATS.expectRevert(IRegistry.AlreadySlashed.selector);
         r.slashBatches(0, pair);
     }

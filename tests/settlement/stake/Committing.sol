@@ -12,7 +12,6 @@ uint256 constant BLOB_GAS = 1 << 17;
 
 /// forge cannot start an isolated transaction with blobs or a base fee, so they are set inside it.
 contract Sender {
-    /// forge sets it to about the third power of what it is given.
     uint256 public blobPrice;
 
     /// Returns the wei that the transaction would have cost its sender.
@@ -21,7 +20,11 @@ contract Sender {
         returns (uint256)
     {
         CHEATS.fee(price);
-        CHEATS.blobBaseFee(price > 25 gwei ? price : 1000 + price % 1000);
+        // forge takes the argument for excess blob gas.
+        CHEATS.blobBaseFee(0);
+        for (uint256 excess = 60e6; block.blobbasefee < price / 5; excess += 4e6) {
+            CHEATS.blobBaseFee(excess);
+        }
         CHEATS.blobhashes(Blobs.hashes(blobs));
         blobPrice = block.blobbasefee;
         require(from[0].balance < type(uint256).max, "warm, as a transaction's sender is");

@@ -92,6 +92,18 @@ contract PenaltiesTest is Staking {
         registry.slash(late);
     }
 
+    function test_evidence_that_is_sent_again_undoes_a_decoy() external {
+        (bytes memory first, bytes memory second) = (_evidence(1, 0), _evidence(2, 0));
+        registry.unstake(_key(2));
+        _unbond();
+        _slash(1); // by itself, where its share is larger
+        _report(first);
+        _report(second);
+        require(_penalty(1) < 17 ether, "no decoy");
+        _report(first);
+        require(_penalty(1) == 17 ether, "not all");
+    }
+
     function test_a_restart_does_not_part_accomplices() external {
         // Both sign twice in an epoch that L1 has not opened, and whose number the next era takes.
         bytes memory late = _evidence(2, 1);

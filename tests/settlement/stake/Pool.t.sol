@@ -224,7 +224,7 @@ contract PoolTest is PoolBase {
     }
 
     /// Sets of weights A, B, A keep the chain on the first.
-    function test_weights_that_return_do_not_lock_a_redemption() external {
+    function test_weights_that_return_hold_a_redemption_only_until_any_change() external {
         _deposit(ANN, 5 ether);
         _unbond();
         _redeem(ANN, 5 ether);
@@ -234,9 +234,10 @@ contract PoolTest is PoolBase {
         require(_weightOf(50) == 2, "admitted at once");
         registry.stake{value: 5 ether}(_key(50));
         _unbond();
+        // However long that takes, no stranger may end the pool: with the others' too, it would have the quorum.
+        _wait(100 days);
         _idle();
-        _wait(21 days);
-        pool.push();
+        pool.admit();
         _unbond();
         pool.push();
         require(_claim(ANN) == 5 ether, "locked");
