@@ -81,8 +81,11 @@ static bool request(struct redemption *r)
     struct td_writer w = pool_calldata(s);
     abi_pool_redeem(&w, r->request.amount);
     r->request.call = pool_call(&r->p.is.address, &w);
-    if (!session_send(s, &r->request))
+    if (!session_send(s, &r->request)) {
+        /* A new run would not know what has been taken back, and would redeem that too. */
+        s->ended = s->ended && td_wei_is_zero(&r->taken_back);
         return false;
+    }
     session_put_hash(s->result, "transaction", &r->request.tx);
     return pool_follow_up(&r->p);
 }

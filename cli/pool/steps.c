@@ -9,6 +9,10 @@
 #define COLLECT_GAS 100000u
 #define CLAIM_FOR_GAS 120000u
 
+/* By payer, so that each step has a name of its own. */
+static const char *const AGES[NODE_PAYERS_MAX] = {"",         " (old)",   " (old 2)", " (old 3)",
+                                                  " (old 4)", " (old 5)", " (old 6)", " (old 7)"};
+
 static bool has(const struct td_wei *amount)
 {
     return !td_wei_is_zero(amount);
@@ -182,14 +186,16 @@ static bool collect_set(struct pool *p, struct collection *c, uint32_t payer)
         return add(p, &c->left, &c->share);
     struct td_writer w = pool_calldata(p->s);
     abi_rewards_collect(&w, p->s->chain_id, td_wei_of_u64(c->set), td_wei_of_u64(c->member));
-    snprintf(name, sizeof name, "%sshare of set %" PRIu64, payer > 0 ? "old " : "", c->set);
+    snprintf(name, sizeof name, "share of set %" PRIu64 "%s", c->set, AGES[payer]);
     return send(p, name, pool_call(c->rewards, &w)) && add(p, &c->owed, &c->share);
 }
 
 /* One request for each set that was ever sealed, and a few more for each that has earned. */
 static bool collect_from(struct pool *p, struct collection *c, uint32_t payer)
 {
+    char name[40];
     bool is_worth = c->all;
+    snprintf(name, sizeof name, "pay of the pool%s", AGES[payer]);
     c->rewards = &p->payers.list[payer].rewards;
     if (!session_call(p->s, p->s->l1, c->rewards, abi_rewards_owed(p->is.address, &c->owed)))
         return false;
@@ -202,18 +208,17 @@ static bool collect_from(struct pool *p, struct collection *c, uint32_t payer)
         return false;
     struct td_writer w = pool_calldata(p->s);
     abi_rewards_claim_for(&w, p->is.address);
-    return is_worth ? send(p, payer > 0 ? "old pay of the pool" : "pay of the pool",
-                           pool_call(c->rewards, &w))
-                    : add(p, &c->left, &c->owed);
+    return is_worth ? send(p, name, pool_call(c->rewards, &w)) : add(p, &c->left, &c->owed);
 }
 
-/* A pool takes pay from the chain's present contract, and from the one that has created it. */
+/* From each contract that has paid the chain since the pool was created. */
 bool pool_collect(struct pool *p, bool all)
 {
     char text[NODE_AMOUNT_TEXT_BYTES];
     struct collection c = {.all = all};
-    if (!collect_from(p, &c, 0) || (p->is.payer > 0 && !collect_from(p, &c, p->is.payer)))
-        return false;
+    for (uint32_t payer = 0; payer <= p->is.payer; payer++)
+        if (!collect_from(p, &c, payer))
+            return false;
     session_put_amount(p->s->result, "uncollected", &c.left);
     if (has(&c.left))
         session_say(p->s,

@@ -327,8 +327,11 @@ int session_run(bool (*run)(struct l1_session *s), bool with_key,
     if (s->code == NODE_EXIT_OK && connect_both(s) && (!with_key || session_load_key(s)) &&
         open_chain(s, with_key))
         (void)run(s);
-    if (s->code == NODE_EXIT_OK && s->cold.file != NULL)
+    if (s->code == NODE_EXIT_OK && s->cold.file != NULL) {
         s->code = l1_unsigned_finish(&s->cold, cli, err, s->l1, cli->json ? NULL : out, s->result);
+        if (s->code != NODE_EXIT_OK && options->pays) /* nobody has the call that is on record */
+            (void)unlink(s->journal);
+    }
     l1_unsigned_close(&s->cold);
     if (cli->json && json_object_size(s->result) > 0) {
         (void)json_dumpf(s->result, out, JSON_COMPACT);

@@ -293,6 +293,8 @@ static int run_command(struct validator_command *v, size_t which)
     int code = run(v);
     if (code == VALIDATOR_NOTED || (code == NODE_EXIT_OK && v->l1.cold.calls != NULL))
         code = l1_unsigned_finish(&v->l1.cold, &c->cli, c->err, v->l1.rpc, c->out, v->result);
+    if (code != NODE_EXIT_OK && v->record[0] != '\0') /* nobody has the call that is on record */
+        (void)remove(v->record);
     if (v->result != NULL) {
         (void)json_dumpf(v->result, out, JSON_COMPACT);
         (void)fputc('\n', out);

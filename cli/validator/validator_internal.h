@@ -31,6 +31,8 @@ struct validator_command {
     struct l1_txmgr txmgr;           /* closed if l1.cold is in use */
     json_t *result;                  /* of a command that sends, with --json; else NULL */
 
+    char record[NODE_PATH_BYTES]; /* the file in which this run has noted a cold call; or "" */
+
     /* Of `join` and `pool create`. */
     bool is_successor;                    /* v->stakes.registry has not taken over yet */
     bool is_trial;                        /* calls are only tried */

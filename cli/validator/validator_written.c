@@ -19,7 +19,7 @@ static int check_none_waits(struct validator_command *v, const char *path, struc
     char shown[NODE_AMOUNT_TEXT_BYTES];
     struct td_wei goal, open;
     size_t len;
-    if (td_file_is_missing(path) || (v->again && (v->is_trial || unlink(path) == 0)))
+    if (td_file_is_missing(path) || v->again)
         return NODE_EXIT_OK;
     char *text = (char *)td_file_read(path, NODE_AMOUNT_TEXT_BYTES, &len);
     const bool good = text != NULL && node_amount_parse(&goal, text) == NULL;
@@ -65,6 +65,10 @@ int validator_change_stake(struct validator_command *v, const char **refusal, co
         code = check_none_waits(v, path, sum, raises);
     if (code == NODE_EXIT_OK)
         code = validator_send(v, refusal, what, call);
+    if (code == NODE_EXIT_OK && *refusal == NULL && !v->is_trial)
+        (void)unlink(path);
+    if (code == VALIDATOR_NOTED)
+        memcpy(v->record, path, sizeof path);
     const struct td_bytes content = td_bytes_of_text(node_amount_print(text, &goal));
     if (code == VALIDATOR_NOTED && td_file_replace(path, 0600, &content, 1) != 0)
         return VALIDATOR_FAIL(v, NODE_EXIT_IO, "cannot write %s: %s", path, strerror(errno));

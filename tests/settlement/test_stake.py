@@ -82,6 +82,10 @@ class Case(unittest.TestCase):
         self.assertEqual((self.l1.height(), self.file.exists()), (height, False))
         return said
 
+    def fails_to_write(self, *words, sender):
+        cold = "--unsigned", self.folder / "missing/calls.json", "--from", self.d.accounts[sender]
+        self.tandem(*words, *cold, code=73)
+
     def execute(self, sender):
         """The written calls, as a wallet would. Returns their number."""
         calls = json.loads(self.file.read_text())["transactions"]
@@ -165,6 +169,7 @@ class Validator(Case):
 
     def test_a_written_payment_that_was_sent_holds_up_none_after_a_reduction(self):
         self.join(4)
+        self.fails_to_write("validator", "join", "--stake", "6ether", sender=OWNER)
         self.join(6, cold=True)
         self.execute(OWNER)
         self.tandem("validator", "reduce", "--stake", "4ether", sender=OWNER)
@@ -283,6 +288,7 @@ class Pool(Case):
         deposit = "pool", "deposit", self.key, "1ether"
         self.interrupt(*deposit, sender=ALICE)
         self.assertIn("resumed", self.tandem(*deposit, "--json", sender=ALICE))
+        self.fails_to_write(*deposit, sender=BOB)
         self.tandem(*deposit, sender=BOB, cold=True)
         lost = self.sends_nothing("does not have it yet", *deposit, sender=BOB, cold=True, code=REFUSED).split()[-1]
         self.tandem(*deposit, "--again", lost, sender=BOB, cold=True)
@@ -311,6 +317,14 @@ class Pool(Case):
         self.unbond()
         self.tandem("pool", "claim", self.pool, "--to", SINK, sender=ALICE)
         self.assertEqual(self.l1.balance(SINK), 2 * ETHER)
+
+    def test_a_refused_redemption_remembers_what_was_taken_back(self):
+        self.create()
+        self.tandem("pool", "deposit", self.pool, "5ether", sender=ALICE)
+        self.l1.send(self.owner, self.pool, calldata("deposit()"), 4 * ETHER)  # more than the allowance has left
+        redeem = "pool", "redeem", self.pool, "5.5ether"
+        self.assertRegex(self.tandem(*redeem, sender=OWNER, code=REFUSED), "(?s)took back 4ether.*OperatorTooLight")
+        self.assertIn("took back 4ether", self.tandem(*redeem, sender=OWNER, code=REFUSED))
 
     def test_a_cold_delegator_leaves(self):
         self.deposit_beyond_the_allowance()
