@@ -232,7 +232,7 @@ class FromRelease5(Stored):
         arguments = encode(self.peer("messageHub"), bridge, self.council).hex()
         copy = self.l1.send(DEPLOYER, None, bytecode("Rewards") + arguments)["contractAddress"]
         self.l1.set_code(STRANGER, RETURNS_TRUE)
-        for other, finding in ((copy, "was not created by"), (STRANGER, "does not have this release's code of rewards")):
+        for other, finding in ((copy, "was not created by"), (STRANGER, "does not have this release's code")):
             operation, _ = self.schedule(bridge, SWITCH, self.ids[0], other)
             self.assertIn(f"names {other}, whose code is no known", self.verify(code=1).lower())
             self.govern("gov", "cancel", operation)
