@@ -90,7 +90,11 @@ class Delegation(unittest.TestCase):
         self.operator.send(self.net.l1, self.pool, "setCommission(uint16)", 400)
         self.page.awaits("#delegate", "Commission4\xa0%")
         self.press("send", "Accept the risks", "1")
-        self.assertEqual(self.page.sent, [])
+        self.page.click("#accepted")
+        self.page.declines = True
+        self.press("send", "You declined", "1")
+        self.page.declines = False
+        self.assertEqual([self.page.sent, self.page.texts("#question")], [[], []])
 
     def test_3_a_reload_while_the_wallet_asks_causes_no_second_deposit(self):
         page = self.page
@@ -99,6 +103,12 @@ class Delegation(unittest.TestCase):
         page.fill("amount", "5")
         page.click("#send")
         question = page.leave_unanswered()
+        page.value("void (window.held = asked.pop())")
+        page.go("delegate")
+        page.click("#pools .item a")
+        page.awaits("#question")
+        page.value("held.reject({ code: -32603, message: 'the answer is lost' })")
+        page.awaits("#question")
         self.reload()
         page.awaits("#question", "a delegation of 5 ETH")
         page.click("#accepted")

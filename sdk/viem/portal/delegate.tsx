@@ -67,6 +67,9 @@ function Position({ session, pool, own }: { session: Session; pool: Pool; own: P
       <h3>Your position</h3>
       <Facts rows={positionRows(pool, own, pay)} />
       <Notice text={isPushDue ? "Your stake's return waits for a step that anybody can take." : undefined} />
+      {pay?.isComplete === false && (
+        <Notice text="Older pay than this page searches may wait too. The command tandem pool claim --all collects it." />
+      )}
       <div class="pair">
         {own.waiting > 0n && (
           <Button id="take-back" task={task} work={sends(() => client.takeBackFromPool(options), "Taken back.")}>

@@ -6,15 +6,16 @@ import type { Address } from "viem";
 import { useLoaded } from "./hooks.js";
 import type { Session } from "./settings.js";
 import { storedList } from "./storage.js";
+import { isDeclined } from "./text.js";
 
 const EVENTS = { delegation: "Deposited", redemption: "Redeemed" } as const;
 /** `amount` is in wei, and `block` the last of L1 that cannot have the transaction. */
 export type Question = { name: keyof typeof EVENTS; amount: string; block: number; timeMs: number };
 export type Questions = {
-  /** Of earlier pages, while L1 shows nothing of them. */
+  /** Those that this form does not await, while L1 shows nothing of them. */
   open: Question[];
   forget: (question: Question) => void;
-  /** Keeps a note from the moment at which `send` asks the wallet until it ends. */
+  /** Keeps a note from the moment at which `send` asks the wallet until the outcome is sure. */
   noting: (
     name: Question["name"],
     amount: bigint,
@@ -23,11 +24,11 @@ export type Questions = {
 };
 
 const QUESTIONS_MAX = 8;
-/** This page hears their answers itself. */
-const ownTimes = new Set<number>();
 
 export function useQuestions({ client, user }: Session, pool: Address, next: (step: Step) => void): Questions {
   const [, redraw] = useState({}),
+    // This form awaits their answers, and says so itself.
+    [ownTimes] = useState(new Set<number>()),
     stored = (change?: (questions: Question[]) => Question[]) =>
       storedList(`tandem pool question ${pool} ${user?.address}`, QUESTIONS_MAX, change),
     earlier = () => stored().filter(({ timeMs }) => !ownTimes.has(timeMs));
@@ -56,11 +57,22 @@ export function useQuestions({ client, user }: Session, pool: Address, next: (st
       const block = Number(await client.l1.getBlockNumber({ cacheTime: 0 })),
         timeMs = Date.now();
       ownTimes.add(timeMs);
-      await send((step) => {
-        if (step.name === name && !step.hash)
-          stored((questions) => [...questions, { name, amount: `${amount}`, block, timeMs }]);
-        next(step);
-      }).finally(() => forget({ timeMs }));
+      let last: Step | undefined;
+      try {
+        await send((step) => {
+          if (step.name === name) last = step;
+          if (step.name === name && !step.hash)
+            stored((questions) => [...questions, { name, amount: `${amount}`, block, timeMs }]);
+          next(step);
+        });
+        forget({ timeMs });
+      } catch (error) {
+        const receipt = last?.hash && (await client.l1.getTransactionReceipt({ hash: last.hash }).catch(() => null));
+        if (isDeclined(error) || last?.cancelled || receipt?.status === "reverted") forget({ timeMs });
+        throw error;
+      } finally {
+        ownTimes.delete(timeMs);
+      }
     },
   };
 }

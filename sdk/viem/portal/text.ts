@@ -42,6 +42,10 @@ export function readAddress(text: string, what: string): Address {
   return getAddress(address);
 }
 
+const rootOf = (error: unknown) =>
+  (error instanceof BaseError ? error.walk() : error) as { code?: number; message?: string } | undefined;
+export const isDeclined = (error: unknown): boolean => rootOf(error)?.code === 4001;
+
 /** A contract can choose part of the text, so it is cut and loses its control characters. */
 export function explain(error: unknown): string {
   if (error instanceof PartlyDoneError) return `${explain(error.cause)} ${error.message}`;
@@ -50,10 +54,9 @@ export function explain(error: unknown): string {
   if (error instanceof AlreadySentError)
     return `You have sent this already, as ${error.hash}. To send it once more, reload the page.`;
   if (error instanceof RiskError) return error.risk;
-  const root = (error instanceof BaseError ? error.walk() : error) as { code?: number; message?: string } | undefined;
-  if (root?.code === 4001) return "You declined in your wallet.";
+  if (isDeclined(error)) return "You declined in your wallet.";
   const request = error instanceof BaseError && error.walk((cause) => cause instanceof HttpRequestError);
   if (request instanceof HttpRequestError) return `${new URL(request.url).host} does not answer.`;
-  const text = error instanceof BaseError ? error.details || error.shortMessage : String(root?.message ?? error);
+  const text = error instanceof BaseError ? error.details || error.shortMessage : String(rootOf(error)?.message ?? error);
   return text.replace(/[\p{C}\p{M}]/gu, " ").slice(0, 400);
 }

@@ -103,11 +103,19 @@ export async function claimFromPool(client: BridgeClient, parameters: PoolClaimO
   const [state, before] = await Promise.all([getPool(client, { pool }), getPoolPosition(client, { pool })]);
   await checkExistsThere(client, client.l1, parameters);
   const isLeaving = before.redeeming > 0n || (state.stage !== "open" && before.staked > 0n),
-    { steps } = await planPay(client, state, account);
+    failures: unknown[] = [];
   let isMoved = false;
-  for (const step of isLeaving ? [...steps, pushOf(pool)] : steps)
-    if (await takeIfDue(client, step, parameters)) isMoved = true;
+  async function take(steps: DueStep[]): Promise<void> {
+    for (const step of steps) if (await takeIfDue(client, step, parameters)) isMoved = true;
+  }
+  // A step that fails or is declined must not hold back what can be claimed without it.
+  const note = (error: unknown) => failures.push(error);
+  await planPay(client, state, account)
+    .then(({ steps }) => take(steps))
+    .catch(note);
+  if (isLeaving) await take([pushOf(pool)]).catch(note);
   if ((await getPoolPosition(client, { pool })).claimable === 0n) {
+    if (failures.length > 0) throw failures.at(-1);
     const { unbondsAt } = await getPool(client, { pool }),
       wait = isLeaving && unbondsAt && ` No stake returns before ${new Date(1000 * unbondsAt).toUTCString()}.`,
       taken = isMoved ? "The pool's due steps are taken, but you" : "You";

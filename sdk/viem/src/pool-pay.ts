@@ -23,8 +23,11 @@ export type PoolPay = {
   part: bigint;
   /** Whether its claim would collect some, since that brings it more than the gas costs. */
   isWorthGas: boolean;
+  /** False if the pool may be in older sets than were searched. `tandem pool claim --all` collects their pay. */
+  isComplete: boolean;
 };
-type Share = { set: bigint; member: bigint; amount: bigint };
+type Seat = { set: bigint; member: bigint };
+type Share = Seat & { amount: bigint };
 type Waiting = { rewards: Address; owed: bigint; shares: Share[] };
 export type DueStep = { name: StepName; call: Call };
 
@@ -54,9 +57,9 @@ async function membersOf({ l1 }: BridgeClient, registry: Address, set: bigint): 
 }
 
 /** The pool's place in each set that has it. Those follow one another, since a pool's key cannot return. */
-async function seatsOf(client: BridgeClient, pool: Pool, blockNumber: bigint): Promise<Omit<Share, "amount">[]> {
+async function seatsOf(client: BridgeClient, pool: Pool): Promise<{ seats: Seat[]; isComplete: boolean }> {
   const registry = { address: pool.registry, abi: registryAbi } as const,
-    [key, count, first] = await readAll(client, blockNumber, [
+    [key, count, first] = await readAll(client, await freshBlock(client), [
       { ...registry, functionName: "validatorOf", args: [pool.validator] },
       { ...registry, functionName: "setCount" },
       { ...registry, functionName: "previousSets" },
@@ -72,15 +75,14 @@ async function seatsOf(client: BridgeClient, pool: Pool, blockNumber: bigint): P
     );
     const own = some.filter(({ member }) => member >= 0n);
     seats.push(...own);
-    if (seats.length > 0 && some.at(-1)!.member < 0n) break;
+    if (seats.length > 0 && some.at(-1)!.member < 0n) return { seats, isComplete: true };
   }
-  return seats;
+  return { seats, isComplete: end - first <= SETS_MAX };
 }
 
-async function waitingFor(client: BridgeClient, pool: Pool): Promise<Waiting[]> {
+async function waitingFor(client: BridgeClient, pool: Pool, seats: Seat[]): Promise<Waiting[]> {
   const blockNumber = await freshBlock(client),
-    chainId = BigInt(client.chain.id),
-    seats = await seatsOf(client, pool, blockNumber);
+    chainId = BigInt(client.chain.id);
   return Promise.all(
     (await getFactories(client)).map(async ({ rewards }) => {
       const contract = { address: rewards, abi: rewardsAbi } as const,
@@ -102,8 +104,9 @@ export async function planPay(
   pool: Pool,
   address: Address,
 ): Promise<PoolPay & { steps: DueStep[] }> {
+  const { seats, isComplete } = await seatsOf(client, pool);
   const [waiting, { staked }, gasPrice, surcharge] = await Promise.all([
-    waitingFor(client, pool),
+    waitingFor(client, pool, seats),
     getPoolPosition(client, { pool: pool.address, address }),
     getGasPrice(client.l1),
     slotSurcharge(client.l1),
@@ -134,7 +137,7 @@ export async function planPay(
     ];
   });
   const uncollected = waiting.reduce((total, { owed, shares }) => total + owed + sum(shares), 0n);
-  return { uncollected, part: partOf(uncollected), isWorthGas: steps.length > 0, steps };
+  return { uncollected, part: partOf(uncollected), isWorthGas: steps.length > 0, isComplete, steps };
 }
 
 /** For `address`, by default the client's account. It asks L1 twice for each set that has the pool. */
@@ -142,6 +145,6 @@ export async function getPoolPay(
   client: BridgeClient,
   { pool, address = accountOf(client.l1).address }: PoolId & { address?: Address },
 ): Promise<PoolPay> {
-  const { uncollected, part, isWorthGas } = await planPay(client, await getPool(client, { pool }), address);
-  return { uncollected, part, isWorthGas };
+  const { uncollected, part, isWorthGas, isComplete } = await planPay(client, await getPool(client, { pool }), address);
+  return { uncollected, part, isWorthGas, isComplete };
 }

@@ -185,6 +185,7 @@ async function actions() {
   assert.deepEqual(taken(), []);
   atPrice(1n);
   const pay = await user.getPoolPay({ pool });
+  assert(pay.isComplete);
   assert.deepEqual([pay.isWorthGas, pay.part], [true, ((pay.uncollected - pay.uncollected / 20n) * 9n) / 11n]);
   // Whether any is released at once depends on the time of the next block.
   await user.claimFromPool({ pool, onStep }).catch((error: Error) => assert.match(error.message, /steps are taken/));
@@ -196,6 +197,7 @@ async function actions() {
   assert.deepEqual([taken(), (await position()).redeeming], [["redemption", "push"], ether(4)]);
   console.log("unbonding");
   while (!(await user.getPool({ pool })).due.push) await sleep(2000);
+  answer = ({ method }) => assert.notEqual(method, "eth_gasPrice"); // so the pay cannot be weighed
   const before = await l1.getBalance(user.account),
     claim = await mined(user.claimFromPool({ pool, onStep })),
     [claimed] = await l1.getContractEvents({
