@@ -345,6 +345,8 @@ void scenario_check_users(struct scenario_run *r)
             (void)await(r, is_money_right, money, liveness->good ? ARRIVAL_MS : 0);
     } while (money != NULL && money->good && liveness->good && !r->orders_have_expired &&
              expire_orders(r));
+    if (money != NULL)
+        scenario_check_stake(r);
     check_receipts(r, scenario_add_check(r));
     struct scenario_check *balances = scenario_add_check(r);
     scenario_check_balances(r, balances);

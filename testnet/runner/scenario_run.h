@@ -7,6 +7,7 @@
  *     scenario_network.c   choosing, making and starting the network
  *     scenario_daemons.c   the ends of nodes and services
  *     scenario_user.c   a user's process, whom scenario_money.c and scenario_balances.c check
+ *     scenario_stake.c    whether registry and pools hold what they should
  *     scenario_health.c   whether each node has recovered; scenario_answers.c for what it serves
  *     scenario_signatures.c  what the nodes have signed
  *     scenario_watch.c  what the nodes say meanwhile
@@ -29,7 +30,7 @@
 
 /* Heights compared at the end: a day of one-second blocks. */
 #define SCENARIO_HEIGHTS_MAX 100000u
-#define SCENARIO_CHECKS 22u
+#define SCENARIO_CHECKS 23u
 #define SCENARIO_OUTPUT_BYTES 2048u
 /* A file in a user's home, and a line of its ledger; see scenario_user.c. */
 #define SCENARIO_HEALED "/healed"
@@ -297,6 +298,10 @@ void scenario_books_free(struct scenario_run *r);
  * number of slots that were examined. */
 bool scenario_signed_once(const struct scenario_run *r, struct scenario_check *c, uint64_t *count);
 void scenario_check_durability(const struct scenario_run *r, struct scenario_check *c);
+
+/* ---- scenario_stake.c */
+/* Adds the check of the first chain's stake. */
+void scenario_check_stake(struct scenario_run *r);
 
 /* ---- scenario_health.c and scenario_answers.c.  Each fills `c` for one chain. */
 bool scenario_is_healthy(struct scenario_run *r, struct scenario_check *c);

@@ -121,11 +121,15 @@ class Planted(unittest.TestCase):
         self.trips({"services", "liveness", "money"}, ROLLUP + table("user", does="withdraw", for_="2s")
                    + table("command", name="crash", run="pkill -SEGV -f '^[^ ]*tandem settle '"))
 
-    def test_a_withdrawal_that_is_sent_twice(self):
+    def test_a_withdrawal_that_is_sent_twice_and_a_stray_wei_of_stake(self):
         again = ("sleep 3; tandem bridge withdraw 1ether --no-wait --home $TMPDIR --rpc $RPC_URL --l1 $L1_RPC_URL "
                  "--sender $TANDEM_TESTNET/users/0/key --to 0x05e4000000000000000000000000000000000000")
-        self.trips({"money"}, ROLLUP + table("user", does="withdraw", for_="1s")
-                   + table("command", name="again", run=again))
+        stray = ("import os; from tools.lib.rpc import Client; l1 = Client(os.environ['L1_RPC_URL']); "
+                 "l1('anvil_addBalance', l1.address(os.environ['L1_CONTRACT'], 'registry()'), '0x1')")
+        self.trips({"money", "stake"}, ROLLUP + table("user", does="withdraw", for_="1s")
+                   + table("command", name="again", run=again)
+                   + table("command", name="stray", run=f'{sys.executable} -Bc "{stray}"'))
+        self.assertIn("the registry's stakes and its balance differ", self.said["stake"])
         self.assertIn("the bridge holds too much", self.said["money"])
 
     def test_others_may_use_the_bridge_and_leave_a_withdrawal_unclaimed(self):

@@ -218,6 +218,7 @@ static void write_network(struct generator *g)
         add_service(g, "signer3");
     }
     choose_liars(g, has_signer);
+    gen_choose_stake(g);
     write_mode(g);
 }
 
@@ -325,7 +326,8 @@ static void write_mode_steps(struct generator *g)
     const uint32_t ms = g->recipe->seconds * 1000u;
     if (g->leavers != 0)
         write_set_change(g, "exit", g->leavers);
-    if (g->recipe->mode == HUNT_JOIN) {
+    gen_stake(g);
+    if (g->recipe->mode == HUNT_JOIN && !g->has_pool) {
         write_set_change(g, "join", 1u << VALIDATORS);
     } else if (g->recipe->mode == HUNT_STANDBY) {
         write_standby(g, ms);

@@ -4,6 +4,7 @@
  *     generate_faults.c    random faults, alone and in pairs
  *     generate_spells.c    what lasts through them, and what follows them
  *     generate_rare.c      mistakes of operators, and other troubles that few seeds have
+ *     generate_stake.c     pools, reductions and slashing
  *     generate_clients.c   faults of answers, of commands and of users */
 #pragma once
 
@@ -44,6 +45,7 @@ struct generator {
     bool recurs;          /* faults come again while the team's commands run */
     bool has_spent_spare; /* a validator stays away for long, so the quorum needs all others */
     bool has_lying_l1;
+    bool has_pool, slashes;
 };
 
 static inline uint32_t below(struct generator *g, uint32_t bound)
@@ -94,6 +96,12 @@ void gen_ending(struct generator *g, uint32_t end_ms);
 
 void gen_rare_troubles(struct generator *g, uint32_t span_ms);
 void gen_envelope_troubles(struct generator *g, uint32_t at_ms);
+
+/* ---- generate_stake.c */
+
+/* Needs the network's liars. */
+void gen_choose_stake(struct generator *g);
+void gen_stake(struct generator *g);
 
 /* ---- generate_clients.c */
 

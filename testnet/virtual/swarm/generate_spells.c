@@ -179,7 +179,8 @@ static void write_lies(struct generator *g, uint32_t span_ms)
         for (size_t i = 0; i < 2; i++) {
             gen_begin(g, "byz", spans[i][0], spans[i][1]);
             gen_set(g, "nodes", rest & -rest);
-            fprintf(g->out, "byz = \"%s\"\n", PICK(g, LIES));
+            const char *lie = PICK(g, LIES);
+            fprintf(g->out, "byz = \"%s\"\n", g->slashes && i == 0 ? "equivocate" : lie);
         }
     }
 }
