@@ -112,7 +112,8 @@ def answers(chain, facts):
 def hold_transactions(chains):
     """L1 makes no more blocks and will forget its pool, so only outboxes have a commit and a user's deposit."""
     chains[0].l1("evm_setIntervalMining", 0)
-    chains[0].await_pooled(lambda tx: tx["to"] == chains[1].chain and len(tx["input"]) > 1500)
+    chain = chains[1].chain[2:]  # a refunded commit has it behind the call
+    chains[0].await_pooled(lambda tx: chain in (tx["to"][2:], tx["input"][-40:]) and len(tx["input"]) > 1500)
     user = chains[0].accounts[4]
     command = user.start("bridge", "deposit", "3ether", "--to", FRIEND, "--no-wait")
     sent = wait_for("the deposit in the pool", lambda: [tx for tx in chains[0].l1.pool() if tx["from"] == user.address])

@@ -35,7 +35,7 @@ CASES = [
     ("tandem db check --", {"--database", "--log-level"}, {"--validator"}),
     ("tandem guest run --", {"--elf", "--help"}, {"--home"}),
 ]
-HIDDEN_FLAGS = {"--behind"}  # only Tandem itself passes them
+HIDDEN_FLAGS = {"--audited", "--behind"}  # only Tandem itself passes them
 BASH = """source "$0"; read -ra COMP_WORDS <<<"$1"; [[ $1 == *" " ]] && COMP_WORDS+=("")
 COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _tandem; printf '%s\\n' "${COMPREPLY[@]}" """
 # The completion system's own functions work only inside the line editor.
