@@ -1,6 +1,6 @@
 """A copy of the contracts with switches, for tests that change one place at a time.
 
-The compiler is slow, so the copy is compiled once. A switch asks whether the calldata is shorter than a large number of
+The compiler is slow, so the copy is compiled once. A switch asks whether something small is below a large number of
 its own, which is always so. Replacing that number by 0 in the compiled code turns the switch."""
 import contextlib
 import re

@@ -112,7 +112,7 @@ class Faults(unittest.TestCase):
                 self.assertEqual(code.count(text), 1, text)
                 number = number_of(source, text)
                 planted = planted.replace("YUL_ON", f"iszero(lt(calldatasize(), 0x{number}))")
-                code = code.replace(text, re.sub(r"\bON\b", f"(!(msg.data.length < 0x{number}))", planted))
+                code = code.replace(text, re.sub(r"\bON\b", f"(!(block.number < 0x{number}))", planted))
             path.write_text(code)
         copy.build()
         # The switches cost gas, and only the tests of gas count it.
