@@ -184,6 +184,19 @@ contract PenaltiesTest is Staking {
         }
     }
 
+    /// 64 sets make runs of four, and the second set is the smallest by far.
+    function test_a_share_counts_a_small_set_within_a_run() external {
+        registry.reduce(_key(4), 19 ether);
+        _reseal();
+        registry.stake{value: 19 ether}(_key(4));
+        while (registry.setCount() < 64) {
+            _reseal();
+            registry.stake{value: 1 ether}(_key(3));
+            _wait(2 * HOUR);
+        }
+        _compareShare(_key(1), 0);
+    }
+
     function _compareShare(address key, uint256 percentOver) private {
         (uint256 waiting,,,) = registry.reductions(key);
         (uint256 stake, uint256 share) = (registry.validatorOf(key).amount + waiting, 0);

@@ -47,7 +47,7 @@ FAULTS = {
         ("months_apart", "(_below(l, c.from) >> 128)", "(ON ? 0 : _below(l, c.from) >> 128)"),
         ("ancient_share", "if (block.timestamp >= l.sets[next].time",
          "if (!ON && block.timestamp >= l.sets[next].time"),
-        ("share_is_exact", "below >= from ? set.least", "below >= from && !ON ? set.least"),
+        ("small_set_within_a_run", "below >= from ? set.least", "below >= from && !ON ? set.least"),
     ],
     "stake/Pool": [
         ("deposit_waits_for_the_appointment", "if (r.gatekeeper() != address(0))",
