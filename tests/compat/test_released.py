@@ -128,11 +128,7 @@ class Sources(unittest.TestCase):
         self.assertEqual({part: int(lines.replace(",", "")) for part, lines in rows}, audit_scope.lines_by_part())
 
     def test_the_audits_scope_has_at_most_4500_lines(self):
-        """A known miss, by the registry's reductions and penalties. It must not grow."""
-        lines = sum(audit_scope.lines_by_part().values())
-        self.assertLessEqual(lines, 4744)
-        if lines > 4500:
-            self.skipTest(f"the target is missed: the scope has {lines:,} lines")
+        self.assertLessEqual(sum(audit_scope.lines_by_part().values()), 4500)
 
     def test_only_code_is_counted(self):
         source = ('// a\n/* b\nc */\n\ninterface I {\n    function f() external;\n}\ninterface J is I {}\n'
