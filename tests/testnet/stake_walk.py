@@ -218,7 +218,10 @@ class Walk(Rehearsal):
         for registry, by_key in zip(registries, paid):
             for key, amount in self.logged(registry, "Withdrawn(address,uint256)"):
                 by_key[self.keys.index(address_of(key))] += amount
-        stakes = dict.fromkeys(FOUNDERS, STAKE)
+        # The culprit's first stake was still bonded in release 0.5's registry, which takes all of it.
+        expect(self.logged(self.old["registry"], "Slashed(address,uint256,address)")[0][:2],
+               [int(self.keys[LIAR], 16), STAKE], "what the old registry has taken")
+        stakes = dict.fromkeys(set(FOUNDERS) - {LIAR}, STAKE)
         expect(paid, [stakes, stakes | {LIAR: STAKE - self.penalty, OPERATOR: OWN + sum(DEPOSITS)}], "the payouts")
         expect(self.burnt, self.penalty - reward, "what is burnt beside the reporter's part")
         check(not any(map(self.l1.balance, registries)), "both registries are empty, and have paid each stake as due")
