@@ -60,7 +60,7 @@ nav:
                     internals/protocol-versions.md, internals/protocol-eras.md, internals/protocol-envelopes.md,
                     internals/protocol-skipping.md, internals/envelopes.md, model/README.md]
       - Execution: [internals/executor.md, internals/state.md, internals/lookup.md,
-                    internals/data.md, internals/programs.md,
+                    internals/prices.md, internals/data.md, internals/programs.md,
                     internals/volition.md, internals/version-1.md]
       - Proofs and L1: [internals/prover.md, internals/machine.md, internals/user-mode.md, internals/evm-tables.md,
                         internals/segments.md, internals/packing.md,

@@ -47,8 +47,7 @@ PATTERNS = {
                "planning them needs {planning_cores} cores", "of this machine: {capacity} native"],
     "final": ["1/3 execution.*, {segment_s} s,", "1/3 leaf.*, {leaf_s} s,", "2/3 .*, {last_s} s,",
               "3/3 .*, {final_kib} KiB of proof, {final_s} s,", "in all: {five_transfers_s}"],
-    "guest": [rf"\| {name} \| {{{name}_cells}} of {{{name}_old_cells}}:.*?\| {{{name}_proof_s}} of "
-              rf"{{{name}_old_proof_s}}:.*?\| .*?: {{{name}_units_ratio}}" for name in guest.WORKLOADS],
+    "guest": [rf"\| {name} \| {{{name}_cells}} of {{}}:.*?\| {{{name}_proof_s}} of" for name in guest.WORKLOADS],
 }
 
 
