@@ -293,7 +293,7 @@ Test(gpu_proofs, a_run_from_its_log)
     run_free(&run);
 }
 
-/* ---- memory: the table of docs/operate/gpu.md, in tenths of a GiB */
+/* ---- memory: the table of docs/internals/gpu.md, in tenths of a GiB */
 
 static void expect_plans(const struct prv_machine *machine, enum prv_set_id id,
                          const uint8_t *log_rows, const uint64_t tenths[4])
