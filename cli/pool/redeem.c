@@ -38,21 +38,21 @@ static bool take_back(struct redemption *r)
 {
     char text[NODE_AMOUNT_TEXT_BYTES];
     struct l1_session *s = r->p.s;
-    struct session_step step = {.name = "return of what waits",
-                                .preparatory = true,
-                                .event = &ABI_POOL_TAKEN_BACK_EVENT,
-                                .amount = r->p.own.waiting};
+    const struct td_wei waiting = r->p.own.waiting;
+    /* Its event may have any amount, since a part can be admitted before a Safe sends the call. */
+    struct session_step step = {
+        .name = "return of what waits", .preparatory = true, .event = &ABI_POOL_TAKEN_BACK_EVENT};
     bool started;
     if (!session_started(s, &step, &started) || !(started || r->is_requested || check_amount(r)))
         return false;
-    if (!started && (r->is_requested || td_wei_is_zero(&step.amount)))
+    if (!started && (r->is_requested || td_wei_is_zero(&waiting)))
         return true;
     struct td_writer w = pool_calldata(s);
-    struct td_wei rest = rest_after(r, &step.amount);
+    struct td_wei rest = rest_after(r, &waiting);
     abi_pool_take_back(&w);
     step.call = pool_call(&r->p.is.address, &w);
     step.preparatory = !started && !td_wei_is_zero(&rest);
-    r->taken_back = s->cold.file != NULL ? step.amount : td_wei_of_u64(0);
+    r->taken_back = s->cold.file != NULL ? waiting : td_wei_of_u64(0);
     if (!session_try(s, &step))
         return false;
     if (step.refused && !l1_revert_is(step.reason, "NothingOwed"))

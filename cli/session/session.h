@@ -120,7 +120,7 @@ struct session_step {
     bool preparatory; /* a later step follows in nonce order: a block suffices, confirmed or not */
     struct l1_call call;
     /* Of a payment that a cold account can make: an event of call.to, whose last topic is the
-     * account and whose data is `amount`. */
+     * account and whose data is `amount`, unless that is zero. */
     const struct l1_abi_entry *event;
     struct td_wei amount;
     /* Results. */

@@ -11,18 +11,19 @@ import unittest
 
 from tests.lib.anvil import ETHEREUM, Anvil
 from tests.lib.counted import run_counted, skip_unless
+from tests.lib.endpoint import Endpoint
 from tests.lib.paths import ANVIL, CONTRACTS, scratch, secret, unpack
 from tests.settlement.deployment import CHAIN_ID, Deployment, call_of
 from tools.lib.abi import ETHER, address_of, calldata, encode, word
 from tools.lib.process import Process, run
-from tools.lib.server import Server
+from tools.lib.server import Server, error
 from tools.lib.waiting import until
 
 TANDEM = sys.argv[1]
 KEY, COMMITTER, OWNER, ALICE, BOB = 6, 7, 8, 9, 10  # anvil's accounts
 UNBOND_S, REFILL_S, SEAL_S = 60, 10, 3600  # the first two as in Deployment
 EARNED_SLOT = 1  # Rewards.earned
-REFUSED, USAGE = 1, 64
+REFUSED, USAGE, UNAVAILABLE = 1, 64, 69
 SINK = "0x" + "77" * 20
 
 
@@ -55,13 +56,13 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.folder = self.enterContext(scratch())
         self.home, self.file = shutil.copytree(self.template, self.folder / "home"), self.folder / "calls.json"
-        self.key, self.owner = self.d.accounts[KEY], self.d.accounts[OWNER]
+        self.key, self.owner, self.url = self.d.accounts[KEY], self.d.accounts[OWNER], self.l1.url
         self.addCleanup(self.l1, "evm_setAutomine", True)
         self.addCleanup(self.l1, "evm_revert", self.l1("evm_snapshot"))
 
     def command(self, words, sender, cold):
         """Without a mock of its own, it asks L1 for the node's status, and gets none."""
-        flags = ["--home", self.home, "--l1", self.l1.url, "--l1.confirmations", "latest", "--signer.password_file",
+        flags = ["--home", self.home, "--l1", self.url, "--l1.confirmations", "latest", "--signer.password_file",
                  self.password, "--l1.keystore", "keys/account.json", "--node.role", "validator"]
         if "--ops.listen" not in words:
             flags += ["--ops.listen", self.l1.url.removeprefix("http://")]
@@ -272,6 +273,23 @@ class Pool(Case):
         self.assertRegex(said, "(?s)create: done.*deposit: done")
         self.assertEqual(self.info()["l1Weight"], 5)
 
+    def test_a_written_top_up_that_was_sent_holds_up_none_after_a_redemption(self):
+        self.create()
+        top_up = "pool", "create", "--stake", "4ether", *self.CREATE[-2:]
+        self.tandem(*top_up, sender=OWNER, cold=True)
+        self.sends_nothing("raises the stake by 2ether", *top_up, sender=OWNER, cold=True, code=REFUSED)
+        with Endpoint(self.url, lambda method, _: method == "eth_getLogs" and error("pruned history", 4444)) as poor:
+            self.url = poor.url
+            self.l1.mine()
+            self.sends_nothing("does not tell", *top_up, sender=OWNER, cold=True, code=UNAVAILABLE)
+            self.tandem(*top_up, "--again", sender=OWNER, cold=True)
+        self.url = self.l1.url
+        self.execute(OWNER)
+        self.tandem("pool", "redeem", self.pool, "1ether", sender=OWNER)
+        self.tandem(*top_up, sender=OWNER, cold=True)
+        self.execute(OWNER)
+        self.assertEqual(self.position(OWNER), [0, 4, 1, 0])
+
     def test_a_look_alike_gets_nothing(self):
         self.create()
         self.l1.set_code(SINK, self.l1("eth_getCode", self.pool, "latest"))
@@ -338,6 +356,17 @@ class Pool(Case):
             self.execute(ALICE)
             self.unbond()
         self.assertEqual(self.l1.balance(SINK), 4 * ETHER)
+
+    def test_a_written_return_is_known_on_l1_though_less_has_waited_by_then(self):
+        self.create()
+        self.l1.send(self.d.accounts[ALICE], self.pool, calldata("deposit()"), 9 * ETHER)  # more than any allowance
+        redeem = "pool", "redeem", self.pool, "9ether"
+        self.tandem(*redeem, sender=ALICE, cold=True)
+        self.l1.pass_time(REFILL_S)
+        self.l1.send(self.d.accounts[BOB], self.pool, calldata("admit()"))
+        self.assertEqual(self.position(ALICE), [1, 8, 0, 0])
+        self.assertEqual(self.execute(ALICE), 1)
+        self.sends_nothing("L1 has the call", *redeem, sender=ALICE, cold=True)
 
     def test_a_claim_admits_what_waits_and_collects_what_is_worth_its_gas(self):
         self.deposit_beyond_the_allowance()
