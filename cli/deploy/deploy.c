@@ -13,6 +13,7 @@
 #include "common/exit_codes.h"
 #include "l1/calls/calls.h"
 #include "services/txmgr/txmgr.h"
+#include "settlement/client/history.h"
 
 #define KEY_PREFIX "deploy "
 #define REPEAT (-2) /* in place of an exit code: send_all has to begin again */
@@ -207,25 +208,58 @@ static int send_all(struct deploying *d)
     return code;
 }
 
-/* An interrupted run's step would be sent in place of this run's, with that run's options. */
-static int check_queued(struct deploying *d)
+static int check_payment(const struct deploying *d, const struct node_l1_step *s,
+                         const struct td_addr *to, const struct td_wei *value)
+{
+    char amount[NODE_AMOUNT_TEXT_BYTES], account[TD_ADDR_TEXT_BYTES];
+    if (td_wei_cmp(value, &s->call.value) == 0 && td_addr_eq(to, &s->call.to))
+        return NODE_EXIT_OK;
+    td_addr_print(account, to);
+    return FAIL(d->c, NODE_EXIT_CONFIG,
+                "\"%s\" of an interrupted run pays %s to %s, and this run cannot change "
+                "that\nRepeat the options of that run",
+                s->name, node_amount_print(amount, value), account);
+}
+
+/* The outbox has dropped the call of a final step.  A refusal for want of old transactions would
+ * leave no way to finish. */
+static int check_paid(struct deploying *d, uint32_t step)
+{
+    const struct node_l1_step *s = &d->plan->steps[step];
+    struct l1_sent_list list;
+    struct l1_progress is;
+    struct l1_sent sent;
+    int code = NODE_EXIT_OK;
+    if (td_wei_is_zero(&s->call.value) || !look_up(d, step, &is) || is.outcome != L1_DONE)
+        return code;
+    if (l1_rpc_sent(d->c->rpc, &is.tx, &list) == TD_OK && l1_sent_next(&list, &sent))
+        code = check_payment(d, s, &sent.to, &sent.value);
+    else
+        node_cli_warn(d->c->cli, d->c->err,
+                      "\"%s\" keeps the amount of an interrupted run, which L1 does not tell",
+                      s->name);
+    free(list.bytes);
+    return code;
+}
+
+/* An interrupted run's step takes the place of this run's, with that run's options. */
+static int check_earlier(struct deploying *d, uint32_t step)
 {
     char key[STORE_OUTBOX_KEY_BYTES];
-    for (uint32_t i = 0; i < d->plan->count; i++) {
-        const struct node_l1_step *s = &d->plan->steps[i];
-        struct td_bytes queued;
-        key_of(key, d, i);
-        const enum td_error err = l1_sender_calldata(d->txmgr.sender, key, &queued);
-        if (err != TD_OK && err != TD_E_NOTFOUND)
-            return FAIL(d->c, NODE_EXIT_IO, "%s", l1_sender_why(d->txmgr.sender));
-        if (err == TD_OK && !td_bytes_eq(queued, s->call.data))
-            return FAIL(
-                d->c, NODE_EXIT_CONFIG,
-                "an interrupted run has queued \"%s\" with other options or another genesis "
-                "file\nRepeat the options of that run",
-                s->name);
-    }
-    return NODE_EXIT_OK;
+    const struct node_l1_step *s = &d->plan->steps[step];
+    struct l1_call queued;
+    key_of(key, d, step);
+    const enum td_error err = l1_sender_call(d->txmgr.sender, key, &queued);
+    if (err == TD_E_NOTFOUND)
+        return check_paid(d, step);
+    if (err != TD_OK)
+        return FAIL(d->c, NODE_EXIT_IO, "%s", l1_sender_why(d->txmgr.sender));
+    if (!td_bytes_eq(queued.data, s->call.data))
+        return FAIL(d->c, NODE_EXIT_CONFIG,
+                    "an interrupted run has queued \"%s\" with other options or another genesis "
+                    "file\nRepeat the options of that run",
+                    s->name);
+    return check_payment(d, s, &queued.to, &queued.value);
 }
 
 int node_l1_deploy_send(const struct node_l1_deployment *c, const struct node_l1_plan *plan,
@@ -246,10 +280,10 @@ int node_l1_deploy_send(const struct node_l1_deployment *c, const struct node_l1
                                            .need = need,
                                            .ctx = &d};
     int code = l1_txmgr_open(&d.txmgr, &config);
-    if (code == NODE_EXIT_OK) {
+    if (code == NODE_EXIT_OK)
         renew_keys(&d);
-        code = check_queued(&d);
-    }
+    for (uint32_t i = 0; i < plan->count && code == NODE_EXIT_OK; i++)
+        code = check_earlier(&d, i);
     if (code == NODE_EXIT_OK)
         code = check_funds(&d);
     if (code == NODE_EXIT_OK)

@@ -300,12 +300,12 @@ static int deploy(struct deploying *d)
         code = node_l1_deploy_check_data(&d->on, &d->in.choices.committee);
     if (code == NODE_EXIT_OK && started)
         code = l1_check_choices(d->c, &d->in, d->c->upgrade);
+    if (code == NODE_EXIT_OK && started && d->c->gift != NULL)
+        say(d, "--fund pays nothing, since only the deployment itself funds accounts");
     if (code == NODE_EXIT_OK && started && d->in.deposits.count == 0) {
         say(d, "the chain is on L1 already");
         if (d->c->choices.proofs != NULL && !d->c->upgrade)
             say(d, "its kind of proof stays; only an upgrade changes that");
-        if (d->c->gift != NULL)
-            say(d, "nothing is paid, since only the deployment itself funds accounts");
         print_result(d, "already deployed");
         return NODE_EXIT_OK;
     }

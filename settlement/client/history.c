@@ -12,8 +12,9 @@
 struct sent_head {
     uint64_t data_len;
     struct td_addr from, to;
+    struct td_wei value;
 };
-_Static_assert(sizeof(struct sent_head) == 8 + 2 * 20, "compared as bytes: no padding");
+_Static_assert(sizeof(struct sent_head) == 8 + 2 * 20 + 32, "compared as bytes: no padding");
 
 static bool put_hex(struct l1_buffer *out, const json_t *hex)
 {
@@ -38,8 +39,10 @@ static bool read_address(struct td_addr *out, const json_t *hex)
 static bool put_transaction(struct l1_buffer *out, const json_t *tx)
 {
     const json_t *input = json_object_get(tx, "input"), *to = json_object_get(tx, "to");
+    const char *value = json_string_value(json_object_get(tx, "value"));
     struct sent_head head = {.data_len = json_string_length(input) / 2 - 1};
     return read_address(&head.from, json_object_get(tx, "from")) &&
+           (value == NULL || td_quantity_parse(&head.value, value, strlen(value)) == TD_OK) &&
            (!json_is_string(to) || read_address(&head.to, to)) &&
            l1_buffer_put(out, &head, sizeof head, L1_ANSWER_BYTES_MAX) && put_hex(out, input);
 }
@@ -97,7 +100,7 @@ bool l1_sent_next(struct l1_sent_list *list, struct l1_sent *out)
     if (list->len - list->at < sizeof head)
         return false;
     memcpy(&head, list->bytes + list->at, sizeof head);
-    *out = (struct l1_sent){head.from, head.to,
+    *out = (struct l1_sent){head.from, head.to, head.value,
                             td_bytes_of(list->bytes + list->at + sizeof head, head.data_len)};
     list->at += sizeof head + head.data_len;
     return true;

@@ -6,6 +6,7 @@
 
 struct l1_sent {
     struct td_addr from, to; /* `to` is zero for a creation */
+    struct td_wei value;
     struct td_bytes data;
 };
 

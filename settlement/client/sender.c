@@ -97,16 +97,11 @@ enum td_error l1_sender_add(struct l1_sender *s, const char *key, const char *af
     return put_intent(s, &in, call);
 }
 
-enum td_error l1_sender_calldata(struct l1_sender *s, const char *key, struct td_bytes *out)
+enum td_error l1_sender_call(struct l1_sender *s, const char *key, struct l1_call *out)
 {
     struct store_intent intent;
-    struct l1_call call;
-    enum td_error err = store_outbox_find(s->store, key, &intent, &s->error);
-    if (err == TD_OK)
-        err = l1_sender_load_call(s, intent.id, &call);
-    if (err == TD_OK)
-        *out = call.data;
-    return err;
+    const enum td_error err = store_outbox_find(s->store, key, &intent, &s->error);
+    return err == TD_OK ? l1_sender_load_call(s, intent.id, out) : err;
 }
 
 /* Fills the first key of this name that is unused, and *last as l1_sender_last_try does. */

@@ -136,10 +136,10 @@ struct l1_failure {
  * step. NULL without one: only this process's last few are kept. */
 const struct l1_failure *l1_sender_failure(const struct l1_sender *s, const char *name);
 
-/* The calldata of an open intent, valid until the next call on `s`.  TD_E_NOTFOUND: no such key, or
+/* The call of an open intent, valid until `s` is used again.  TD_E_NOTFOUND: no such key, or
  * finished. */
-TD_MUST_CHECK enum td_error l1_sender_calldata(struct l1_sender *s, const char *key,
-                                               struct td_bytes *out);
+TD_MUST_CHECK enum td_error l1_sender_call(struct l1_sender *s, const char *key,
+                                           struct l1_call *out);
 
 /* What may take several tries has a name, and its keys are "NAME, try 1", "NAME, try 2", ….
  * The newest try that was needed; TD_E_NOTFOUND when there is none. */

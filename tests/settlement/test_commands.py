@@ -268,8 +268,8 @@ class Commands(Case):
     def tandem(self, url, *words):
         return run(*self.command(url, *words), code=None, timeout=PATIENCE_S)
 
-    def deployment(self):
-        return "l1", "deploy", "--contracts", CONTRACTS, "--fund", "1000", *(self.net / f"n{i}" for i in range(4))
+    def deployment(self, gift=1000):
+        return "l1", "deploy", "--contracts", CONTRACTS, "--fund", gift, *(self.net / f"n{i}" for i in range(4))
 
     def deploy(self, url, *more):
         return self.tandem(url, *self.deployment(), *more)
@@ -363,6 +363,28 @@ class Commands(Case):
         self.assertAlmostEqual(quote["gas"], total, delta=0.02 * total)
         gas = {step["name"]: step["gas"] for step in quote["steps"]}
         self.assertLess(gas["key page 0"], gas["header check"])
+
+    def test_a_resumed_deployment_refuses_another_gift(self):
+        def interrupt_at(is_next):
+            with Endpoint(self.l1.url, refuse=lambda tx: is_next(tx) and 503) as endpoint, \
+                    Process(*self.command(endpoint.url, *self.deployment())) as first:
+                first.until("it gets that far", lambda: endpoint.rejected, PATIENCE_S)
+            return endpoint.rejected[0].nonce
+
+        def check_refused():
+            height, done = self.l1.height(), self.tandem(self.l1.url, *self.deployment(2000))
+            self.assertEqual((done.returncode, self.l1.height()), (78, height), done.stderr)
+            self.assertIn('"gas for validator 0" of an interrupted run pays 1000wei', done.stderr)
+
+        self.start_l1()
+        first_gift = interrupt_at(lambda tx: not tx.data)
+        check_refused()
+        interrupt_at(lambda tx: tx.nonce > first_gift and bool(tx.data))  # the gifts are final
+        check_refused()
+        with Endpoint(self.l1.url, lambda method, _: method == "eth_getTransactionByHash" and {"result": None}) as poor:
+            done = self.tandem(poor.url, *self.deployment(2000))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn('"gas for validator 0" keeps the amount of an interrupted run', done.stderr)
 
     def test_a_used_account_and_a_low_gas_cap_are_found_before_anything_is_spent(self):
         def quirk(method, params):
