@@ -761,6 +761,24 @@ class NewChain(Case):
         self.assertIn("would equal the flawed one", self.govern("repair", 4, self.chain, code=1))
         self.assertEqual((disabled(behind), disabled(STRANGER)), ([2, 4], [2, 3, 4]))
 
+    def test_a_successor_has_no_seat_for_a_pool(self):
+        self.start_l1()
+        self.deploy()
+        self.newcomer()
+        home = self.net / "new"
+        self.assertIn("seal: done", self.tandem("pool", "create", "--stake", "1ether", "--commission", "5%", "--sender",
+                                                self.net / "l1/deployer", "--signer.password_file",
+                                                self.homes[0] / "password", home=home))
+        key, founders = self.info(home)["address"], [v["address"].lower() for v in self.genesis["validators"]]
+        self.assertIn(f"{key} is a pool's key", self.govern("new-registry", f"{founders[0]}:1,{key}:1", code=1))
+        said = self.govern("new-registry")
+        self.assertIn(f"{key} gets no seat", said)
+        self.assertCountEqual(re.findall(r"seat +(0x\w+)", said.lower()), founders)
+        for founder in range(4):
+            self.pass_time(3600)
+            self.tandem("validator", "exit", home=founder)
+        self.assertIn("all members are pools", self.govern("new-registry", code=64))
+
     def test_admission_and_the_allowance(self):
         self.start_l1()
         for council, why in ((STRANGER, "takes 12 addresses"), (",".join([STRANGER] * 12), "named twice")):
