@@ -11,6 +11,8 @@
 
 /* Fewer proposers could fit a wrong table by chance. */
 #define INFERENCE_BLOCKS_MIN 32u
+/* So leaps that fail add at most an eighth to the headers that are read. */
+#define LEAP_MIN 8u
 #define ARENA_BYTES (BFT_SET_BYTES_MAX + 4096u)
 
 struct led {
@@ -82,34 +84,12 @@ static enum td_error read_set(struct reading *k, struct bft_set *out)
     return err;
 }
 
-static enum td_error read_blocks(struct reading *k)
-{
-    struct node_turns *t = k->out;
-    struct node_block b;
-    for (uint64_t height = t->last; height > k->base; height--) {
-        const enum td_error err = load_block(k, height, &b);
-        if (err != TD_OK)
-            return err == TD_E_NOTFOUND && k->count > 0 ? TD_OK : err;
-        if (k->count > 0 && b.header.ts_ms / NODE_DAY_MS != t->day)
-            break;
-        if (b.header.proposer >= t->set.count)
-            return TD_E_CORRUPT;
-        struct exec_u256 fees = exec_u256_of(b.executed && !b.bare ? b.gas_used : 0);
-        exec_u256_mul(&fees, &fees, &b.base_fee);
-        (void)exec_u256_add(&t->base_fees, &t->base_fees, &fees);
-        t->day = b.header.ts_ms / NODE_DAY_MS;
-        t->first = height;
-        t->blocks[b.header.proposer]++;
-        k->led[k->count++] = (struct led){b.header.round, b.header.parent_round, b.header.proposer};
-    }
-    return TD_OK;
-}
-
 /* ---- the table of leaders */
 
 /* Takes the table without these members, if every block's proposer has its place in it. */
 static bool try_table(struct reading *k, const struct td_hash *seed, struct bft_bitmap excluded)
 {
+    k->out->has_table = false;
     if (bft_bitmap_has(&excluded, k->led[0].proposer))
         return false;
     bft_leaders_init(&k->table, &k->out->set, &excluded, seed);
@@ -167,6 +147,58 @@ static enum td_error infer_table(struct reading *k)
     return TD_OK;
 }
 
+/* ---- blocks */
+
+static void add_block(struct reading *k, struct led block)
+{
+    k->out->first = k->out->last - k->count;
+    k->out->blocks[block.proposer]++;
+    k->led[k->count++] = block;
+}
+
+/* If the block `span` heights before the oldest so far is as many rounds before it, each round in
+ * between has brought a block.  Adds these from the table, and says whether it has. */
+static bool leap(struct reading *k, uint64_t span)
+{
+    const uint64_t round = k->led[k->count - 1u].round;
+    struct node_block b;
+    if (load_block(k, k->out->first - span, &b) != TD_OK || b.header.round + span != round ||
+        b.header.ts_ms / NODE_DAY_MS != k->out->day)
+        return false;
+    for (uint64_t r = round - 1u; r > b.header.round; r--)
+        add_block(k, (struct led){r, r - 1u, bft_leaders_at(&k->table, r)});
+    return true;
+}
+
+static enum td_error read_blocks(struct reading *k, bool with_fees)
+{
+    struct node_turns *t = k->out;
+    struct node_block b;
+    uint64_t run = 0; /* blocks without a missed turn, which is how far the next leap goes */
+    bool may_leap = false;
+    for (uint64_t height = t->last; height > k->base; height = t->first - 1u) {
+        const enum td_error err = load_block(k, height, &b);
+        if (err != TD_OK)
+            return err == TD_E_NOTFOUND && k->count > 0 ? TD_OK : err;
+        if (k->count > 0 && b.header.ts_ms / NODE_DAY_MS != t->day)
+            break;
+        if (b.header.proposer >= t->set.count)
+            return TD_E_CORRUPT;
+        struct exec_u256 fees = exec_u256_of(with_fees && b.executed && !b.bare ? b.gas_used : 0);
+        exec_u256_mul(&fees, &fees, &b.base_fee);
+        (void)exec_u256_add(&t->base_fees, &t->base_fees, &fees);
+        t->day = b.header.ts_ms / NODE_DAY_MS;
+        add_block(k, (struct led){b.header.round, b.header.parent_round, b.header.proposer});
+        if (!with_fees && k->count == INFERENCE_BLOCKS_MIN)
+            may_leap = read_table(k) == TD_OK;
+        run = b.header.round == b.header.parent_round + 1u ? run + 1u : 0;
+        const uint64_t left = height - k->base - 1u, span = run < left ? run : left;
+        if (may_leap && span >= LEAP_MIN)
+            run = leap(k, span) ? run + span : 0;
+    }
+    return TD_OK;
+}
+
 /* ---- missed turns */
 
 static enum td_error count_missed(struct reading *k, const struct led *block, uint64_t height)
@@ -191,11 +223,11 @@ static enum td_error count_missed(struct reading *k, const struct led *block, ui
     return err == TD_E_NOTFOUND ? TD_OK : err;
 }
 
-static enum td_error read_all(struct reading *k)
+static enum td_error read_all(struct reading *k, bool with_fees)
 {
     enum td_error err = read_set(k, &k->out->set);
     if (err == TD_OK)
-        err = read_blocks(k);
+        err = read_blocks(k, with_fees);
     if (err == TD_OK && (err = read_table(k)) == TD_E_NOTFOUND)
         err = infer_table(k);
     for (uint32_t i = 0; i < k->count && err == TD_OK && k->out->has_table; i++)
@@ -227,7 +259,7 @@ static enum td_error new_reading(struct reading **out, const struct node_genesis
 }
 
 enum td_error node_turns_read(struct node_turns *out, const struct node_genesis *g,
-                              struct store_chain_reader *r, uint64_t last)
+                              struct store_chain_reader *r, uint64_t last, bool with_fees)
 {
     struct reading *k;
     enum td_error err = new_reading(&k, g, r, last);
@@ -237,7 +269,7 @@ enum td_error node_turns_read(struct node_turns *out, const struct node_genesis 
     out->last = last;
     out->own = BFT_NO_SIGNER;
     k->out = out;
-    err = read_all(k);
+    err = read_all(k, with_fees);
     free(k);
     return err;
 }

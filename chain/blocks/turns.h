@@ -37,7 +37,7 @@ struct node_turns {
     bool has_table;       /* else `excluded`, `missed` and `missed_after` are unknown */
     struct bft_set set;
     struct bft_bitmap excluded;
-    struct exec_u256 base_fees; /* wei */
+    struct exec_u256 base_fees; /* wei; zero unless asked for */
     uint32_t blocks[BFT_SIGNERS_MAX], missed[BFT_SIGNERS_MAX];
     /* By member, and by the leader of the round before its missed turn. */
     uint32_t missed_after[BFT_SIGNERS_MAX][BFT_SIGNERS_MAX];
@@ -45,11 +45,13 @@ struct node_turns {
     uint32_t causes[NODE_MISSES];
 };
 
-/* Fills *out with the longest such stretch that ends at the height `last`; it reads each header.
+/* Fills *out with the longest such stretch that ends at the height `last`.  For `base_fees`
+ * it has to read each header; else it passes over most of a run without a missed turn.
  * TD_E_NOTFOUND: that block is pruned, rebuilt from L1, or of an earlier era.  Other errors are
  * those of node_block_load, and TD_E_NOMEM. */
 TD_MUST_CHECK enum td_error node_turns_read(struct node_turns *out, const struct node_genesis *g,
-                                            struct store_chain_reader *r, uint64_t last);
+                                            struct store_chain_reader *r, uint64_t last,
+                                            bool with_fees);
 
 /* Gives the address of the proposer of the block at `height`.  Errors as node_turns_read. */
 TD_MUST_CHECK enum td_error node_turns_leader(struct td_addr *out, const struct node_genesis *g,

@@ -75,7 +75,12 @@ static enum td_error read_stretches(struct report *r, struct store_chain_reader 
     uint64_t final, last, age = 0;
     enum td_error err = store_chain_heights(db, &final, &last);
     for (; err == TD_OK && last > 0; last = r->turns.first - 1u) {
-        if ((err = node_turns_read(&r->turns, &r->v->l1.genesis, db, last)) != TD_OK)
+        /* A transaction for each block would cost locks; one for all would hold up checkpoints. */
+        if ((err = store_chain_read_begin(db)) != TD_OK)
+            break;
+        err = node_turns_read(&r->turns, &r->v->l1.genesis, db, last, false);
+        store_chain_read_end(db);
+        if (err != TD_OK)
             break;
         age = r->today > r->turns.day ? r->today - r->turns.day : 0;
         if (age >= r->day_count)

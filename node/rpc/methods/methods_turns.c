@@ -71,7 +71,8 @@ void node_rpc_get_turns(struct node_rpc_call *c)
     struct store_chain_reader *r = err == TD_OK ? node_rpc_reader(c->worker, &err) : NULL;
     struct node_turns *turns = malloc(sizeof *turns);
     if (err == TD_OK)
-        err = turns == NULL ? TD_E_NOMEM : node_turns_read(turns, c->rpc->backend.genesis, r, last);
+        err = turns == NULL ? TD_E_NOMEM
+                            : node_turns_read(turns, c->rpc->backend.genesis, r, last, true);
     if (err == TD_OK)
         put_turns(&c->out, turns, &validator);
     free(turns);
