@@ -144,7 +144,7 @@ int node_home_genesis(const struct node_cli *cli, FILE *err, struct node_genesis
     char path[NODE_PATH_BYTES], cache[NODE_PATH_BYTES];
     struct node_genesis_error why;
     node_cli_home_path(path, cli, "genesis.json");
-    node_cli_home_path(cache, cli, "genesis.commitment");
+    node_cli_home_path(cache, cli, NODE_COMMITMENT_FILE);
     enum td_error e = node_genesis_load_cached(g, path, cache, &why);
     if (e == TD_OK)
         return load_era(cli, err, g);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/core/assert.h"
 #include "base/core/keccak.h"
 #include "base/host/file.h"
 #include "chain/genesis/genesis_internal.h"
@@ -22,40 +23,52 @@ static struct record record_of(const struct node_genesis *g, struct td_hash comm
     return r;
 }
 
-/* False: nothing is held. */
-static bool load_without_state(struct node_genesis *g, const char *path, const struct record *cache)
+static bool recall(const struct node_genesis *g, const char *cache, struct td_hash *commitment)
 {
-    struct node_genesis_report *report = malloc(sizeof *report);
-    const bool is_read =
-        report != nullptr && node_genesis_read(g, report, path, NODE_GENESIS_NO_STATE) == TD_OK;
-    free(report);
-    if (!is_read)
-        return false;
-    const struct record expected = record_of(g, cache->commitment);
-    if (!td_hash_eq(&expected.check, &cache->check)) {
+    struct record kept = {};
+    size_t len;
+    uint8_t *bytes = td_file_read(cache, sizeof kept, &len);
+    if (len == sizeof kept)
+        memcpy(&kept, bytes, sizeof kept);
+    free(bytes);
+    const struct record expected = record_of(g, kept.commitment);
+    *commitment = kept.commitment;
+    return td_hash_eq(&expected.check, &kept.check);
+}
+
+void node_genesis_complete(struct node_genesis *g, struct node_genesis_report *report,
+                           const char *cache)
+{
+    struct td_hash commitment;
+    if (recall(g, cache, &commitment))
+        node_genesis_set_commitment(g, &commitment);
+    else
+        node_genesis_build(g, report);
+    if (report->err != TD_OK)
         node_genesis_free(g);
-        return false;
-    }
-    node_genesis_set_commitment(g, &cache->commitment);
-    return true;
+}
+
+void node_genesis_remember(const struct node_genesis *g, const char *cache)
+{
+    struct td_hash kept;
+    TD_ASSERT(!td_hash_is_zero(&g->state_commitment));
+    if (node_genesis_leaves(g) < LEAVES_MIN || recall(g, cache, &kept))
+        return;
+    const struct record r = record_of(g, g->state_commitment);
+    const struct td_bytes content = td_bytes_of(&r, sizeof r);
+    /* In a home that is read-only or full, the next start only takes longer. */
+    (void)td_file_replace_shared(cache, 0644, &content, 1);
 }
 
 enum td_error node_genesis_load_cached(struct node_genesis *g, const char *path, const char *cache,
                                        struct node_genesis_error *error)
 {
-    struct record r;
-    size_t len;
-    uint8_t *bytes = td_file_read(cache, sizeof r, &len);
-    if (len == sizeof r)
-        memcpy(&r, bytes, sizeof r);
-    free(bytes);
-    if (len == sizeof r && load_without_state(g, path, &r))
-        return TD_OK;
-    const enum td_error err = node_genesis_load(g, path, error);
-    if (err == TD_OK && node_genesis_leaves(g) >= LEAVES_MIN) {
-        r = record_of(g, g->state_commitment);
-        /* In a home that is read-only or full, the next start only takes longer. */
-        (void)td_file_replace_shared(cache, 0644, &(struct td_bytes){(uint8_t *)&r, sizeof r}, 1);
-    }
+    struct node_genesis_report *report = malloc(sizeof *report);
+    *g = (struct node_genesis){.name = ""};
+    if (report != nullptr && node_genesis_read(g, report, path, NODE_GENESIS_NO_STATE) == TD_OK)
+        node_genesis_complete(g, report, cache);
+    const enum td_error err = node_genesis_summarize(report, path, error);
+    if (err == TD_OK)
+        node_genesis_remember(g, cache);
     return err;
 }

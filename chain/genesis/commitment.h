@@ -8,7 +8,16 @@
 
 #include "chain/genesis/genesis.h"
 
-/* node_genesis_load, with the help of the file at `cache`.  It writes that file if it can. */
+#define NODE_COMMITMENT_FILE "genesis.commitment"
+
+/* Adds what NODE_GENESIS_NO_STATE has left out of `g`, from the file at `cache` if that fits.  A
+ * failure is a finding, and frees `g`. */
+void node_genesis_complete(struct node_genesis *g, struct node_genesis_report *report,
+                           const char *cache);
+/* Writes that file for a complete `g`, if it can and that is of use. */
+void node_genesis_remember(const struct node_genesis *g, const char *cache);
+
+/* node_genesis_load by way of these two. */
 TD_MUST_CHECK enum td_error node_genesis_load_cached(struct node_genesis *g, const char *path,
                                                      const char *cache,
                                                      struct node_genesis_error *error);

@@ -39,10 +39,20 @@ const struct node_genesis_validator *node_genesis_validator(const struct node_ge
 
 /* ---- reading */
 
+void node_genesis_build(struct node_genesis *g, struct node_genesis_report *report)
+{
+    enum exec_genesis verdict;
+    const enum td_error err = node_genesis_derive(g, &verdict);
+    if (err != TD_OK)
+        node_genesis_refuse(report, err, "alloc: its state cannot be built: %s",
+                            td_error_text(err));
+    else if (verdict != EXEC_GENESIS_OK)
+        node_genesis_refuse(report, TD_E_RANGE, "%s", exec_genesis_text(verdict));
+}
+
 static void derive(struct node_genesis *g, struct node_genesis_report *report, unsigned flags)
 {
     struct bft_validator members[BFT_SIGNERS_MAX];
-    enum exec_genesis verdict = EXEC_GENESIS_OK;
     enum td_error err = TD_OK;
     for (uint32_t i = 0; i < g->validator_count; i++)
         members[i] = g->validators[i].member;
@@ -54,12 +64,7 @@ static void derive(struct node_genesis *g, struct node_genesis_report *report, u
     }
     node_genesis_hash(g);
     if ((flags & NODE_GENESIS_NO_STATE) == 0)
-        err = node_genesis_derive(g, &verdict);
-    if (err != TD_OK)
-        node_genesis_refuse(report, err, "alloc: its state cannot be built: %s",
-                            td_error_text(err));
-    else if (verdict != EXEC_GENESIS_OK)
-        node_genesis_refuse(report, TD_E_RANGE, "%s", exec_genesis_text(verdict));
+        node_genesis_build(g, report);
 }
 
 /* It replaces the findings about each key, among which the cause would be lost. */
@@ -135,9 +140,8 @@ enum td_error node_genesis_read(struct node_genesis *g, struct node_genesis_repo
     return report->err;
 }
 
-/* The first mistake, and how to see the others.  Frees the report. */
-static enum td_error summarize(struct node_genesis_report *report, const char *name,
-                               struct node_genesis_error *error)
+enum td_error node_genesis_summarize(struct node_genesis_report *report, const char *name,
+                                     struct node_genesis_error *error)
 {
     const enum td_error err = report == NULL ? TD_E_NOMEM : report->err;
     const uint64_t count = report == NULL ? 1 : report->count[NODE_FINDING_INVALID];
@@ -160,7 +164,7 @@ enum td_error node_genesis_parse(struct node_genesis *g, struct td_bytes json,
     *g = (struct node_genesis){.name = ""};
     if (report != NULL)
         (void)node_genesis_read_text(g, report, json, 0);
-    return summarize(report, "genesis", error);
+    return node_genesis_summarize(report, "genesis", error);
 }
 
 enum td_error node_genesis_load(struct node_genesis *g, const char *path,
@@ -170,7 +174,7 @@ enum td_error node_genesis_load(struct node_genesis *g, const char *path,
     *g = (struct node_genesis){.name = ""};
     if (report != NULL)
         (void)node_genesis_read(g, report, path, 0);
-    return summarize(report, path, error);
+    return node_genesis_summarize(report, path, error);
 }
 
 void node_genesis_free(struct node_genesis *g)

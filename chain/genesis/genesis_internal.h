@@ -26,6 +26,11 @@ void node_genesis_hash(struct node_genesis *g);
 void node_genesis_set_commitment(struct node_genesis *g, const struct td_hash *commitment);
 /* What building the state once tells; after node_genesis_hash. */
 TD_MUST_CHECK enum td_error node_genesis_derive(struct node_genesis *g, enum exec_genesis *verdict);
+/* The same, with a failure as a finding. */
+void node_genesis_build(struct node_genesis *g, struct node_genesis_report *report);
+/* The first mistake, and how to see the others.  Frees the report; NULL: there was no memory. */
+enum td_error node_genesis_summarize(struct node_genesis_report *report, const char *name,
+                                     struct node_genesis_error *error);
 
 /* Whether the system writes this account itself. */
 bool node_genesis_is_system(const struct td_addr *addr);

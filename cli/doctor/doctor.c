@@ -97,7 +97,8 @@ static void check_config(struct doctor *d)
         cli->loaded = true;
     }
     node_cli_home_path(path, cli, "genesis.json");
-    d->checked = node_checked_read(path, 0);
+    d->checked = node_checked_read(path, NODE_GENESIS_NO_STATE);
+    node_checked_complete(d->checked, cli);
     d->genesis = d->checked->report.err == TD_OK ? &d->checked->genesis : NULL;
     d->validator = strcmp(doctor_option(d, NODE_OPT_NODE_ROLE), "validator") == 0;
     d->remote = doctor_option(d, NODE_OPT_SIGNER_REMOTE)[0] != '\0';

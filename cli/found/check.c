@@ -7,6 +7,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/host/escape.h"
+#include "chain/genesis/commitment.h"
 #include "chain/genesis/reserved.h"
 #include "cli/found/registration.h"
 #include "common/codes.h"
@@ -76,6 +77,14 @@ struct node_checked *node_checked_read(const char *path, unsigned flags)
     if (node_genesis_read(&c->genesis, &c->report, path, flags) == TD_OK)
         review_deployment(&c->genesis, &c->report);
     return c;
+}
+
+void node_checked_complete(struct node_checked *c, const struct node_cli *cli)
+{
+    char cache[NODE_PATH_BYTES];
+    node_cli_home_path(cache, cli, NODE_COMMITMENT_FILE);
+    if (c->report.err == TD_OK)
+        node_genesis_complete(&c->genesis, &c->report, cache);
 }
 
 void node_checked_free(struct node_checked *c)

@@ -14,6 +14,8 @@ struct node_checked {
 /* Read `path` with node_genesis_read's `flags`.  Never NULL; `genesis` is usable if report.err is
  * TD_OK.  The caller frees it with node_checked_free, which takes NULL too. */
 struct node_checked *node_checked_read(const char *path, unsigned flags);
+/* Adds the state's commitment to one that was read without, from the home if that remembers it. */
+void node_checked_complete(struct node_checked *c, const struct node_cli *cli);
 void node_checked_free(struct node_checked *c);
 
 /* Add a warning for each validator without which the others are no quorum.  This is for founders

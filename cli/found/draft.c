@@ -261,7 +261,8 @@ int node_draft_add_validators(const struct node_draft *d)
 
 int node_draft_check(const struct node_draft *d)
 {
-    struct node_checked *c = node_checked_read(d->path, 0);
+    /* The reader has all bounds of exec_genesis_check, so the state would tell nothing more. */
+    struct node_checked *c = node_checked_read(d->path, NODE_GENESIS_NO_STATE);
     node_checked_review_stakes(c);
     const int code = node_checked_print(c, d->err, d->path, NODE_FINDING_UNDEPLOYABLE);
     if (c->report.err == TD_OK)

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/host/file.h"
+#include "chain/genesis/commitment.h"
 #include "cli/found/init_internal.h"
 #include "cli/found/registration.h"
 #include "common/exit_codes.h"
@@ -74,7 +75,9 @@ static int check_replaceable(const struct node_init *n, const char *path,
 static int plan_given(struct node_init *n, const char *path, const struct node_checked *here)
 {
     const char *from = n->flags.genesis;
-    n->given = node_checked_read(from, NODE_GENESIS_DRAFT);
+    n->given = node_checked_read(from, FLAGS);
+    if (node_init_final(n) != NULL)
+        node_checked_complete(n->given, n->cli);
     if (n->given->report.err == TD_E_NOTFOUND)
         return NODE_INIT_FAIL(n, NODE_EXIT_NO_INPUT, "no genesis at %s", from);
     const bool loads = n->given->report.err == TD_OK;
@@ -176,7 +179,7 @@ static void compare_registration(const struct node_init *n, const struct node_ge
 
 int node_init_make_genesis(struct node_init *n)
 {
-    char path[NODE_PATH_BYTES];
+    char path[NODE_PATH_BYTES], cache[NODE_PATH_BYTES];
     const struct node_genesis *g = node_init_final(n);
     if (g == NULL)
         return NODE_EXIT_OK;
@@ -187,6 +190,9 @@ int node_init_make_genesis(struct node_init *n)
         code = store(n, path);
     if (code != NODE_EXIT_OK)
         return code;
+    node_cli_home_path(cache, n->cli, NODE_COMMITMENT_FILE);
+    if (n->flags.genesis != NULL)
+        node_genesis_remember(g, cache);
     node_init_report(n, !n->store_genesis ? "kept" : existed ? "changed" : "made", path);
     const struct node_genesis_validator *v =
         n->has_key ? node_genesis_validator(g, &n->key.addr) : NULL;

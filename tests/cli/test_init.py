@@ -275,7 +275,6 @@ class Guard(Case):
             genesis["alloc"] |= {f"0x{(1 << 100) + i:040x}": {"balance": balance} for i in range(1 << 14)}
             path.write_text(json.dumps(genesis))
             self.assertExit(0, "init", "--home", "v", "--genesis", "genesis.json", "--replace")
-            self.assertExit(0, "guard", "show", "--home", "v")
             return cache.read_bytes()
 
         first, second = cached("1ether"), cached("2ether")
