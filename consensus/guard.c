@@ -68,26 +68,6 @@ static bool kept_at(const struct bft_guard *g, const struct bft_signed *m, struc
     return holds(g, m->kind) && bft_slot_cmp(bft_signed_slot(out), bft_signed_slot(m)) == 0;
 }
 
-static struct td_sig *sig_of(struct bft_signed *m)
-{
-    switch (m->kind) {
-    case BFT_SIGNED_PROPOSE:
-        return &m->u.propose.sig;
-    case BFT_SIGNED_VOTE:
-        return &m->u.vote.sig;
-    case BFT_SIGNED_COMMIT:
-        return &m->u.commit.sig;
-    case BFT_SIGNED_TIMEOUT:
-        return &m->u.timeout.sig;
-    case BFT_SIGNED_ATTEST:
-        return &m->u.attest.sig;
-    case BFT_SIGNED_BATCH:
-        return &m->u.batch.sig;
-    }
-    TD_ASSERT(false);
-    return NULL;
-}
-
 /* ---- admission */
 
 /* Invariant 5: the newest epoch anything but an attestation was signed in. */
@@ -177,7 +157,7 @@ enum bft_guard_verdict bft_guard_admit(const struct bft_guard *g, struct bft_sig
     if (kept_at(g, m, &kept)) {
         if (!bft_signed_same(&kept, m))
             return BFT_GUARD_CONFLICT;
-        *sig_of(m) = *sig_of(&kept);
+        *bft_signed_sig(m) = *bft_signed_sig(&kept);
         return BFT_GUARD_SAME;
     }
     if (is_attestation(m->kind))

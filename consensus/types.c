@@ -12,6 +12,27 @@ bool bft_origin_eq(const struct bft_origin *a, const struct bft_origin *b)
            td_hash_eq(&a->registry_set_hash, &b->registry_set_hash);
 }
 
+struct td_sig *bft_signed_sig(const struct bft_signed *m)
+{
+    struct bft_signed *writable = (struct bft_signed *)m;
+    switch (m->kind) {
+    case BFT_SIGNED_PROPOSE:
+        return &writable->u.propose.sig;
+    case BFT_SIGNED_VOTE:
+        return &writable->u.vote.sig;
+    case BFT_SIGNED_COMMIT:
+        return &writable->u.commit.sig;
+    case BFT_SIGNED_TIMEOUT:
+        return &writable->u.timeout.sig;
+    case BFT_SIGNED_ATTEST:
+        return &writable->u.attest.sig;
+    case BFT_SIGNED_BATCH:
+        return &writable->u.batch.sig;
+    }
+    TD_ASSERT(false);
+    return NULL;
+}
+
 uint16_t bft_signed_signer(const struct bft_signed *m)
 {
     switch (m->kind) {

@@ -269,6 +269,8 @@ struct bft_signed {
 };
 
 uint16_t bft_signed_signer(const struct bft_signed *m);
+/* Points into `m`.  As with strchr, the result may be written only if `m` may. */
+struct td_sig *bft_signed_sig(const struct bft_signed *m);
 
 /* Epoch and round (height for attestations) a signed message belongs to. */
 struct bft_slot bft_signed_slot(const struct bft_signed *m);

@@ -277,26 +277,6 @@ static enum bft_verdict member(const struct collect *c, uint64_t epoch, uint16_t
     return signer < (*set)->count ? BFT_OK : BFT_OUTSIDER;
 }
 
-static const struct td_sig *signed_sig(const struct bft_signed *m)
-{
-    switch (m->kind) {
-    case BFT_SIGNED_PROPOSE:
-        return &m->u.propose.sig;
-    case BFT_SIGNED_VOTE:
-        return &m->u.vote.sig;
-    case BFT_SIGNED_COMMIT:
-        return &m->u.commit.sig;
-    case BFT_SIGNED_TIMEOUT:
-        return &m->u.timeout.sig;
-    case BFT_SIGNED_ATTEST:
-        return &m->u.attest.sig;
-    case BFT_SIGNED_BATCH:
-        return &m->u.batch.sig;
-    }
-    TD_ASSERT(false);
-    return NULL;
-}
-
 /* Fields that no honest key signs whatever happened. */
 static bool fields_hold(const struct bft_signed *m, const struct bft_set *set)
 {
@@ -323,7 +303,7 @@ static enum bft_verdict signed_any(struct collect *c, const struct bft_signed *m
         return BFT_MALFORMED;
     struct td_hash digest;
     bft_digest_signed(&digest, c->ctx->domain, m);
-    return check_add(c, &digest, set, bft_signed_signer(m), signed_sig(m), exact);
+    return check_add(c, &digest, set, bft_signed_signer(m), bft_signed_sig(m), exact);
 }
 
 static enum bft_verdict vote(struct collect *c, const struct bft_vote *m)

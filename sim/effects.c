@@ -22,31 +22,11 @@ static struct sim_local *local_put(struct sim_node *n, enum sim_local_kind kind)
     return l;
 }
 
-static struct td_sig *signature_of(struct bft_signed *m)
-{
-    switch (m->kind) {
-    case BFT_SIGNED_PROPOSE:
-        return &m->u.propose.sig;
-    case BFT_SIGNED_VOTE:
-        return &m->u.vote.sig;
-    case BFT_SIGNED_COMMIT:
-        return &m->u.commit.sig;
-    case BFT_SIGNED_TIMEOUT:
-        return &m->u.timeout.sig;
-    case BFT_SIGNED_ATTEST:
-        return &m->u.attest.sig;
-    case BFT_SIGNED_BATCH:
-        return &m->u.batch.sig;
-    }
-    TD_ASSERT(false);
-    return NULL;
-}
-
 void sim_byz_sign(struct sim_world *w, struct sim_node *n, struct bft_signed *m)
 {
     struct td_hash digest;
     bft_digest_signed(&digest, &w->base.domain, m);
-    sim_key_sign(w->keys, n->key, &digest, signature_of(m));
+    sim_key_sign(w->keys, n->key, &digest, bft_signed_sig(m));
 }
 
 static void do_sign(struct sim_world *w, struct sim_node *n, const struct bft_effect *fx)

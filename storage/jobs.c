@@ -249,15 +249,6 @@ enum td_error store_jobs_add(struct store_jobs *jobs, const struct td_hash *key,
     return store_jobs_add_after(jobs, key, kind, input, NULL, 0, now_ms, id, error);
 }
 
-/* Keeps the new job `id`, which has `count` needs, from older workers if its kind has capabilities.
- * Release 0.2 knows no capabilities, but leaves a job alone that needs itself. */
-static void store_legacy_hide_job(struct store_call *call, uint64_t id, uint32_t kind, size_t count)
-{
-    if (kind >> STORE_JOB_CAPABILITY_SHIFT != 0)
-        store_call_run(call, "INSERT INTO needs VALUES ($1, $2, $1)",
-                       SQL_WITH(SQL_NUMBER(id), SQL_NUMBER(count)));
-}
-
 enum td_error store_jobs_add_after(struct store_jobs *jobs, const struct td_hash *key,
                                    uint32_t kind, struct td_bytes input, const uint64_t *needs,
                                    size_t count, uint64_t now_ms, uint64_t *id,
@@ -293,7 +284,6 @@ enum td_error store_jobs_add_hashed(struct store_jobs *jobs, const struct td_has
             SQL_WITH(SQL_HASH(key), SQL_NUMBER(kind), SQL_NUMBER(now_ms), SQL_HASH(hash)));
     if (found != 0) {
         insert_needs(&call, found, needs, count);
-        store_legacy_hide_job(&call, found, kind, count);
         store_call_notify(&call);
         err = store_call_end(&call);
     } else {
@@ -508,7 +498,7 @@ enum td_error store_jobs_drop(struct store_jobs *jobs, uint64_t id, struct store
     uint64_t removed = store_call_number(&call, "DELETE FROM jobs WHERE id = $1 RETURNING id", job);
     if (removed == 0)
         store_call_fail(&call, TD_E_NOTFOUND, "there is no job %" PRIu64, id);
-    /* Level by level, what only removed jobs needed.  A job's need of itself only hides it. */
+    /* Level by level, what only removed jobs needed.  Up to release 0.5, a job may need itself. */
     while (removed != 0)
         removed = store_call_number(&call,
                                     "DELETE FROM jobs WHERE id IN (SELECT child FROM needs"

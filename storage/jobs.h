@@ -27,7 +27,7 @@
  * 10. TD_E_RANGE, from any call: the store was removed or replaced.  Open it anew.
  * 11. A handle serves one thread at a time.
  * 12. The bits of a kind from STORE_JOB_CAPABILITY_SHIFT on are capabilities.  Only a handle that
- * offers them all gets the job, and no worker that does not know of them (legacy/capabilities.h).
+ * offers them all gets the job.
  */
 #pragma once
 

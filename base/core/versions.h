@@ -55,13 +55,6 @@ static inline bool td_protocol_has_prover(uint32_t version)
     return version >= TD_PROTOCOL_CHUNKS;
 }
 
-/* Once a block of this version is final, peers know bundles of transactions and notices of absence.
- * Before, a peer may run release 0.1, which takes both for malformed. */
-static inline bool td_protocol_has_bundles(uint32_t version)
-{
-    return version >= TD_PROTOCOL_CHUNKS;
-}
-
 /* ---- since version 3 */
 
 /* Payloads may have control entries (executor/control.h), and with them encrypted transactions. */

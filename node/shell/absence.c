@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "base/core/assert.h"
-#include "base/core/versions.h"
 #include "chain/batch/evictions.h"
 #include "consensus/absence.h"
 #include "node/shell/remote.h"
@@ -138,8 +137,6 @@ static void gossip(struct shell_absence *a, uint32_t except, uint16_t member,
 {
     uint8_t frame[SHELL_ABSENT_BYTES];
     struct td_writer w;
-    if (!td_protocol_has_bundles(a->s->final_version))
-        return;
     td_writer_init(&w, frame, sizeof frame);
     td_put_u8(&w, SHELL_ABSENT_KIND);
     td_put_u64(&w, node_l1_absence_scope(&a->newest));

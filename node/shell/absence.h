@@ -5,9 +5,7 @@
  * 1. Only signatures over the registry's newest set are kept: one for each pair of members, 5 MiB
  *    at most.  They are forgotten when that set or the day changes, or when their signer stops
  * repeating them.
- * 2. Nothing is sent until td_protocol_has_bundles holds for the final block: before, a peer may
- *    take the message for malformed.
- * 3. A node that hears from the member again stops sending and withdraws the eviction. */
+ * 2. A node that hears from the member again stops sending and withdraws the eviction. */
 #pragma once
 
 #include "node/shell/shell_internal.h"

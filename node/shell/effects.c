@@ -115,28 +115,8 @@ bool shell_parity_fix(struct node_shell *s, struct bft_evidence *e)
     struct bft_signed *const side[2] = {&e->a, &e->b};
     for (uint32_t i = 0; i < 2; i++) {
         struct td_secp_pub pub;
-        struct td_sig *sig = NULL;
-        switch (side[i]->kind) {
-        case BFT_SIGNED_PROPOSE:
-            sig = &side[i]->u.propose.sig;
-            break;
-        case BFT_SIGNED_VOTE:
-            sig = &side[i]->u.vote.sig;
-            break;
-        case BFT_SIGNED_COMMIT:
-            sig = &side[i]->u.commit.sig;
-            break;
-        case BFT_SIGNED_TIMEOUT:
-            sig = &side[i]->u.timeout.sig;
-            break;
-        case BFT_SIGNED_ATTEST:
-            sig = &side[i]->u.attest.sig;
-            break;
-        case BFT_SIGNED_BATCH:
-            sig = &side[i]->u.batch.sig;
-            break;
-        }
-        if (sig == NULL || td_secp_pub_decode(s->o.secp, &pub, s->scratch[i].key) != TD_OK ||
+        struct td_sig *sig = bft_signed_sig(side[i]);
+        if (td_secp_pub_decode(s->o.secp, &pub, s->scratch[i].key) != TD_OK ||
             td_secp_parity_fix(s->o.secp, &pub, &s->scratch[i].digest, sig) != TD_OK)
             return false;
     }
@@ -282,7 +262,7 @@ static void do_sign(struct node_shell *s, const struct bft_effect *fx)
         struct td_hash digest;
         bft_digest_signed(&digest, &s->config.domain, &m);
         if (s->o.key == NULL ||
-            td_secp_sign(s->o.secp, s->o.key, &digest, node_signer_signature_of(&m)) != TD_OK) {
+            td_secp_sign(s->o.secp, s->o.key, &digest, bft_signed_sig(&m)) != TD_OK) {
             shell_stop(s, NODE_EXIT_INTERNAL, NODE_T_KEY, "cannot sign with the validator key",
                        "check the key file");
             return;
@@ -290,7 +270,7 @@ static void do_sign(struct node_shell *s, const struct bft_effect *fx)
         bft_guard_keep(&s->guard, &m, fx->u.sign.parent_round);
         /* It comes back in the certificates of others.  [P-1.4] */
         bft_sigcache_add(&s->cache, &(struct bft_sig_check){.digest = digest,
-                                                            .sig = *node_signer_signature_of(&m),
+                                                            .sig = *bft_signed_sig(&m),
                                                             .epoch = bft_signed_slot(&m).epoch,
                                                             .signer = bft_signed_signer(&m),
                                                             .exact = true});

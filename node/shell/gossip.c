@@ -4,7 +4,6 @@
 
 #include "base/core/assert.h"
 #include "base/core/rng.h"
-#include "base/core/versions.h"
 #include "base/host/secret.h"
 
 #define LENGTH_BYTES 4u
@@ -94,13 +93,13 @@ void shell_gossip_flush(struct node_shell *s)
         return;
     TD_ASSERT(g->count <= NODE_BUNDLE_TXS_MAX && g->writer.err == TD_OK);
     const struct td_bytes frame = td_bytes_of(g->frame, g->writer.len);
-    if (td_protocol_has_bundles(s->final_version) && g->count > 1) {
+    if (g->count > 1) {
         send_frame(s, frame);
     } else {
         struct td_bytes txs[NODE_BUNDLE_TXS_MAX];
         const uint32_t count = shell_gossip_decode(txs, frame);
-        for (uint32_t i = 0; i < count; i++)
-            send_alone(s, txs[i]);
+        TD_ASSERT(count == 1);
+        send_alone(s, txs[0]);
     }
     g->count = 0;
     g->sent_ns = shell_mono(s);

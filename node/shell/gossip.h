@@ -4,8 +4,7 @@
  *
  * 1. After a quiet time a transaction leaves in the same turn of the loop.  On a chain with a block
  *    interval, bundles are a thirty-second of it apart, at most SHELL_GOSSIP_PAUSE_NS.
- * 2. A bundle is one Transactions frame [P-14.20] once td_protocol_has_bundles holds for the final
- *    block.  Before, a peer may not know that frame, and each transaction has a Tx frame [P-14.18].
+ * 2. A bundle is one Transactions frame [P-14.20], and a lone transaction a Tx frame [P-14.18].
  * 3. A validator sends to every peer, a follower to SHELL_TX_ENTRIES validators. */
 #pragma once
 

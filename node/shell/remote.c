@@ -21,9 +21,8 @@ struct shell_remote {
     struct node_shell *s;
     struct node_signer_client *client;
     bool attaching, attached;
-    bool takes_batches; /* NODE_SIGNER_BATCH */
-    bool behind;        /* its guard is: the node stays attached there, to keep others out, and asks
-                           nothing */
+    bool behind; /* its guard is: the node stays attached there, to keep others out, and asks
+                    nothing */
     struct signing *held, **held_end; /* wait for the epoch to be on disk; BFT_OWN_MAX at most */
     const char *reason;               /* static; why it is not attached */
     char error[NODE_REASON_BYTES];
@@ -247,24 +246,6 @@ static void learn_address(struct shell_remote *r, const struct td_addr *validato
         report(r, "validator.address cannot be written in this node's home");
 }
 
-/* Whether the signer that gave this answer to NODE_SIGNER_PROBE takes NODE_SIGNER_BATCH; logs what
- * it lacks if not.  One of release 0.2 refuses the probe, and has only NODE_SIGNER_SIGN.
- * answer NULL: the connection was lost, and the result is false. */
-static bool node_signer_takes_batches(const struct td_log *log,
-                                      const struct node_signer_answer *answer)
-{
-    if (answer != NULL && answer->kind != NODE_SIGNER_IDENTITY)
-        TD_LOG(log, TD_LOG_INFO, "signer", "the signer is of release 0.2",
-               TD_LOG_STR("lacks", "the guard of batch numbers, and evictions that expire"));
-    return answer != NULL && answer->kind == NODE_SIGNER_IDENTITY;
-}
-
-static void on_probed(void *ctx, const struct node_signer_answer *answer)
-{
-    struct shell_remote *r = ctx;
-    r->takes_batches = node_signer_takes_batches(r->s->o.log, answer);
-}
-
 static bool ask_to_attach(struct shell_remote *r)
 {
     const struct node_shell *s = r->s;
@@ -279,8 +260,6 @@ static void on_identified(void *ctx, const struct node_signer_answer *identity)
 {
     struct shell_remote *r = ctx;
     const struct node_shell *s = r->s;
-    const struct node_signer_request probe = {.kind = NODE_SIGNER_PROBE,
-                                              .genesis = s->o.genesis->genesis_hash};
     /* On a halted chain nothing is written, so no write would have noticed. */
     const bool has_room = !shell_disk_full(s) && shell_disk_has_room(s);
     if (td_addr_is_zero(&s->self))
@@ -297,7 +276,7 @@ static void on_identified(void *ctx, const struct node_signer_answer *identity)
     else if (!has_room)
         report(r, NO_ROOM);
     else if (!r->attached && !r->attaching && shell_mono(s) >= r->yield.barred_until_ns)
-        r->attaching = node_signer_client_ask(r->client, &probe, on_probed, r) && ask_to_attach(r);
+        r->attaching = ask_to_attach(r);
 }
 
 static void on_lost(void *ctx, const char *why)
@@ -405,7 +384,7 @@ static void on_signed(void *ctx, const struct node_signer_answer *answer)
         r->answered_ns = shell_mono(r->s);
         (void)node_signer_pace_note(&r->pace, (uint64_t)(r->answered_ns - began_ns),
                                     r->s->o.genesis->block_interval_ms);
-        *node_signer_signature_of(&local->u.msg) = answer->signature;
+        *bft_signed_sig(&local->u.msg) = answer->signature;
         shell_local_put(r->s, local);
         shell_local_run(r->s);
         return;
@@ -468,7 +447,7 @@ static bool send_to_signer(struct shell_remote *r, struct signing *job)
         (!certificate_update(&request.lock, &r->sent[0], lock, NULL) ||
          !certificate_update(&request.entry, &r->sent[1], entry.qc, entry.tc)))
         return false;
-    if (request.message.kind == BFT_SIGNED_BATCH && r->takes_batches)
+    if (request.message.kind == BFT_SIGNED_BATCH)
         show_batch(r->s, &request);
     job->sent_ns = shell_mono(r->s);
     return node_signer_client_ask(r->client, &request, on_signed, job);

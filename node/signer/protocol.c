@@ -28,26 +28,6 @@ const char *node_signer_refusal_text(enum node_signer_refusal refusal)
     return "no reason given";
 }
 
-struct td_sig *node_signer_signature_of(struct bft_signed *message)
-{
-    switch (message->kind) {
-    case BFT_SIGNED_PROPOSE:
-        return &message->u.propose.sig;
-    case BFT_SIGNED_VOTE:
-        return &message->u.vote.sig;
-    case BFT_SIGNED_COMMIT:
-        return &message->u.commit.sig;
-    case BFT_SIGNED_TIMEOUT:
-        return &message->u.timeout.sig;
-    case BFT_SIGNED_ATTEST:
-        return &message->u.attest.sig;
-    case BFT_SIGNED_BATCH:
-        return &message->u.batch.sig;
-    }
-    TD_ASSERT(false);
-    return NULL;
-}
-
 static void put_blob(struct td_writer *w, struct td_bytes blob)
 {
     td_put_u32(w, (uint32_t)blob.len);

@@ -57,7 +57,7 @@ enum node_signer_request_kind {
     NODE_SIGNER_START_ERA = 7, /* [P-18.1] */
     NODE_SIGNER_RESTART = 8,   /* [P-18.1] */
     NODE_SIGNER_ENDORSE = 9, /* moves the guard to the next era, and detaches the node  [P-18.6] */
-    NODE_SIGNER_PROBE = 10,  /* asks whether the signer takes the next (legacy/batches.h) */
+    NODE_SIGNER_PROBE = 10,  /* answered like IDENTIFY; release 0.5 sends it before ATTACH */
     NODE_SIGNER_BATCH = 11,
     NODE_SIGNER_HALT = 12, /* the attached node has halted for safety */
 };
@@ -127,6 +127,3 @@ TD_MUST_CHECK enum td_error node_signer_request_decode(struct node_signer_reques
                                                        struct td_bytes frame);
 TD_MUST_CHECK enum td_error node_signer_answer_decode(struct node_signer_answer *out,
                                                       struct td_bytes frame);
-
-/* The signature within a message. */
-struct td_sig *node_signer_signature_of(struct bft_signed *message);

@@ -198,8 +198,9 @@ static bool is_header_of(const struct bft_header *h, const struct bft_vote *vote
            h->height == vote->height && h->parent_round < h->round;
 }
 
-/* Whether a batch is signed without being shown, as a node of release 0.2 asks.  That passes only
- * until a node has shown one.  last: the guard's record of the last batch shown, or empty. */
+/* Whether a batch is signed without being shown, as a node asks that does not find it in its
+ * archive.  That passes only until a node has shown one.  last: the guard's record of the last
+ * batch shown, or empty. */
 static bool node_signer_admits_unshown(struct td_bytes last)
 {
     return last.len == 0;
@@ -243,7 +244,7 @@ static struct node_signer_answer sign_message(struct node_keeper *k,
         return refuse(NODE_SIGNER_LOCKED);
     case BFT_GUARD_SAME:
         return (struct node_signer_answer){.kind = NODE_SIGNER_SIGNATURE,
-                                           .signature = *node_signer_signature_of(&m)};
+                                           .signature = *bft_signed_sig(&m)};
     case BFT_GUARD_OK:
         break;
     }
@@ -252,7 +253,7 @@ static struct node_signer_answer sign_message(struct node_keeper *k,
         return refuse(NODE_SIGNER_OLD);
     bft_digest_signed(&digest, &k->domain, &m);
     const struct node_signer_answer answer = sign(k, &digest);
-    *node_signer_signature_of(&m) = answer.signature;
+    *bft_signed_sig(&m) = answer.signature;
     bft_guard_keep(&k->guard, &m, q->header.parent_round);
 
     uint8_t record[BFT_GUARD_BYTES_MAX];

@@ -254,13 +254,6 @@ Test(verify, exact_is_what_l1_recovers)
 
 /* ---- the parity bit between votes and evidence */
 
-static struct td_sig *sig_of(struct bft_signed *m)
-{
-    struct td_sig *const all[] = {&m->u.propose.sig, &m->u.vote.sig,   &m->u.commit.sig,
-                                  &m->u.timeout.sig, &m->u.attest.sig, &m->u.batch.sig};
-    return all[m->kind - 1];
-}
-
 /* A stored vote may have been flipped on its way.  Evidence made of it holds only after the shell
  * fixed both signatures, which the listed checks let it do. */
 Test(verify, evidence_needs_its_parity_fixed)
@@ -274,7 +267,7 @@ Test(verify, evidence_needs_its_parity_fixed)
         fx_build(&f, fx_find(NAMES[i]), &m);
         struct bft_signed *const pair[] = {&m.u.evidence.a, &m.u.evidence.b};
         for (uint32_t k = 0; k < 2; k++) {
-            sig_of(pair[k])->b[32] ^= 0x80;
+            bft_signed_sig(pair[k])->b[32] ^= 0x80;
             cr_expect_eq(judge(&m), BFT_BAD_SIGNATURE, "%s: %u flipped", NAMES[i], k + 1);
         }
         cr_assert_eq(bft_verify_collect(&f.ctx, &m, checks, &count), BFT_OK);
@@ -282,8 +275,8 @@ Test(verify, evidence_needs_its_parity_fixed)
         for (uint32_t k = 0; k < 2; k++) {
             struct td_secp_pub pub;
             cr_assert_eq(td_secp_pub_decode(secp, &pub, checks[k].key), TD_OK);
-            cr_expect_eq(td_secp_parity_fix(secp, &pub, &checks[k].digest, sig_of(pair[k])), TD_OK,
-                         "checks are listed in the order a, b");
+            cr_expect_eq(td_secp_parity_fix(secp, &pub, &checks[k].digest, bft_signed_sig(pair[k])),
+                         TD_OK, "checks are listed in the order a, b");
         }
         cr_expect_eq(judge(&m), BFT_OK, "%s: fixed", NAMES[i]);
     }
@@ -304,7 +297,7 @@ Test(verify, a_flipped_parity_makes_no_second_message)
     for (uint32_t i = 0; i < sizeof PAIRS / sizeof PAIRS[0]; i++) {
         fx_build(&f, fx_find(PAIRS[i].name), &m);
         m.u.evidence.b = m.u.evidence.a;
-        sig_of(&m.u.evidence.b)->b[32] ^= 0x80;
+        bft_signed_sig(&m.u.evidence.b)->b[32] ^= 0x80;
         cr_expect_eq(judge(&m), BFT_BAD_CERT, "%s", PAIRS[i].name);
     }
     fx_build(&f, fx_find("status_full"), &m);
@@ -313,12 +306,13 @@ Test(verify, a_flipped_parity_makes_no_second_message)
         struct bft_guard g;
         bft_guard_init(&g);
         one = two = m.u.status.own[i];
-        sig_of(&two)->b[32] ^= 0x80;
+        bft_signed_sig(&two)->b[32] ^= 0x80;
         cr_expect(bft_signed_same(&one, &two), "kind %d", (int)one.kind);
         bft_guard_keep(&g, &one, 0);
         cr_expect_eq(bft_guard_compare(&g, &two), BFT_GUARD_KNOWN, "no doppelganger");
         cr_expect_eq(bft_guard_admit(&g, &two), BFT_GUARD_SAME);
-        cr_expect(td_sig_eq(sig_of(&two), sig_of(&one)), "the kept bytes leave again");
+        cr_expect(td_sig_eq(bft_signed_sig(&two), bft_signed_sig(&one)),
+                  "the kept bytes leave again");
     }
 }
 

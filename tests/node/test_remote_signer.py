@@ -2,7 +2,6 @@
 """`tandem signer` and a node without a key, as processes and as their operator sees them. The chain has two validators,
 so every block needs the remote key. Usage: test_remote_signer.py TANDEM
 
-With OLD=PATH in the environment, the other validator runs that binary: release 0.1 (tools/old_release.sh).
 YIELDS=N repeats the loss of all peers so often."""
 import contextlib
 import json
@@ -41,7 +40,7 @@ class Home:
         self.case, self.path, self.process = case, case.folder / name, None
         self.options = {"log.file": "logs/t.log", "storage.min_free_bytes": 0}
         self.id = re.search(r"\b[0-9a-f]{64}\b", self.run(0, "init", "--genesis", case.folder / "g.json", bare=True))[0]
-        (self.path / "tandem.toml").write_text("")  # release 0.1 refuses the newer options
+        (self.path / "tandem.toml").write_text("")
         self.options |= listening()
         if key:
             password = secret(self.path / "password", "open\n")
@@ -54,8 +53,8 @@ class Home:
         done = run(BINARY, *arguments, *([] if bare else flags(self.options)), "--home", self.path, code=code)
         return done.stdout if code == 0 else done.stdout + done.stderr
 
-    def start(self, command="start", binary=BINARY):
-        self.process = self.case.enterContext(Process(binary, command, "--home", self.path, *flags(self.options)))
+    def start(self, command="start"):
+        self.process = self.case.enterContext(Process(BINARY, command, "--home", self.path, *flags(self.options)))
 
     def stop(self):
         self.case.assertEqual(self.process.stop(), 0)
@@ -119,7 +118,7 @@ class RemoteSigner(unittest.TestCase):
         signer.options["signer.nodes"] += "," + fresh.id
         fresh.options["signer.remote"] = node.options["signer.remote"].replace("127.0.0.1", "localhost")
         node.options["p2p.seeds"] = fresh.options["p2p.seeds"] = f"{other.id}@{other.options['p2p.listen']}"
-        other.start(binary=os.environ.get("OLD", BINARY))
+        other.start()
         node.start()
         until("a complaint", lambda: "T1120" in node.log())
         signer.start("signer")
@@ -270,5 +269,5 @@ class RemoteSigner(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    enter_simulator(BINARY, "OLD", "YIELDS")
+    enter_simulator(BINARY, "YIELDS")
     sys.exit(run_counted(__name__))

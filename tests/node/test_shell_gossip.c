@@ -43,10 +43,10 @@ static void start_two(uint32_t version)
     start_two_tuned(version, NULL);
 }
 
-static uint64_t frames_for_transfers(uint32_t version)
+static uint64_t frames_for_transfers(void)
 {
     struct td_hash hash;
-    start_two(version);
+    start_two(2);
     const uint64_t before = bed.node[1].shell->stats.messages;
     for (uint32_t nonce = 0; nonce < TRANSFERS; nonce++)
         cr_assert_eq(shell_bed_transfer(&bed, 0, 2, nonce, &hash), NODE_MEMPOOL_OK);
@@ -54,14 +54,9 @@ static uint64_t frames_for_transfers(uint32_t version)
     return bed.node[1].shell->stats.messages - before;
 }
 
-Test(shell_gossip, version_2_bundles_transactions, .fini = tear_down)
+Test(shell_gossip, transactions_are_bundled, .fini = tear_down)
 {
-    cr_expect_lt(frames_for_transfers(2), TRANSFERS / 10u);
-}
-
-Test(shell_gossip, version_1_sends_the_frames_of_release_0_1, .fini = tear_down)
-{
-    cr_expect_geq(frames_for_transfers(1), TRANSFERS);
+    cr_expect_lt(frames_for_transfers(), TRANSFERS / 10u);
 }
 
 /* As when a follower's bundles take different paths. */

@@ -80,9 +80,8 @@ Test(storage_jobs, a_capability_must_be_offered)
     finish(jobs, lease(jobs, "a", 20), "proof", 20);
     store_jobs_offer(jobs, wanted >> 1);
     cr_expect(nothing_for(jobs, "a", 20));
-    /* What a worker of release 0.2 would lease. */
-    fixture_sql("UPDATE jobs SET state = 3 WHERE state = 0 AND NOT EXISTS (SELECT 1 FROM needs n"
-                " JOIN jobs c ON c.id = n.child WHERE n.job = jobs.id AND c.state <> 2)");
+    /* As releases 0.3 to 0.5 store it. */
+    fixture_sql("INSERT INTO needs SELECT id, 1, id FROM jobs WHERE state = 0");
     store_jobs_offer(jobs, wanted | wanted >> 1);
     cr_expect_eq(lease(jobs, "a", 20).id, id);
     cr_expect(store_jobs_needs(jobs, id, needs, 2, &count, &e) == TD_OK && count == 1);
