@@ -542,7 +542,7 @@ static void tell_of_copy(const struct node_cli *cli, FILE *err, const char *copy
     struct td_log log;
     td_log_init(&log, TD_LOG_INFO, is_json ? TD_LOG_JSON : TD_LOG_TEXT, NULL, td_clock_system(),
                 (struct td_log_sink){.put = put_line, .ctx = err});
-    TD_LOG(&log, TD_LOG_INFO, "config", "the defaults that the file listed are commented out",
+    TD_LOG(&log, TD_LOG_INFO, "config", "the file's defaults and retired options are commented out",
            TD_LOG_STR("copy", copy));
 }
 

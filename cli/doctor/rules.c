@@ -153,20 +153,6 @@ static void check_endpoints(struct rules *r)
     check_urls(r, NODE_OPT_L1_BEACON, L1_BLOB_SOURCES_MAX, "sources", "would be asked twice");
 }
 
-/* It has no effect, so only what is plainly a wrong address is refused. */
-static void check_contract(struct rules *r, const struct node_genesis *g)
-{
-    const char *text = text_of(r, NODE_OPT_L1_CONTRACT);
-    struct td_addr addr;
-    const char *why = node_address_parse(&addr, text);
-    if (strlen(text) != TD_ADDR_TEXT_BYTES - 1u)
-        return;
-    if (why != NULL)
-        refuse(r, NODE_OPT_L1_CONTRACT, "%s %s", text, why);
-    else if (g != NULL && !td_addr_eq(&addr, &g->contract))
-        refuse(r, NODE_OPT_L1_CONTRACT, "is not the genesis file's, which alone counts; remove it");
-}
-
 static void check_prover(struct rules *r)
 {
     const char *queue = text_of(r, NODE_OPT_PROVER_QUEUE);
@@ -230,7 +216,6 @@ uint32_t node_rules_check(const struct node_cli *cli, const struct node_genesis 
     struct rules r = {.cli = cli, .c = &cli->config, .mistake = mistake, .ctx = ctx};
     check_start_rules(&r);
     check_endpoints(&r);
-    check_contract(&r, g);
     check_addresses(&r);
     check_namespaces(&r);
     check_prover(&r);
@@ -272,25 +257,6 @@ static void check_named_files(struct rules *r)
     }
 }
 
-/* Homes of earlier releases list every default, so only other values count. */
-static void print_unused(const struct node_config *c, FILE *out)
-{
-    struct node_config defaults;
-    bool any = false;
-    node_config_init(&defaults);
-    for (enum node_option i = 0; i < NODE_OPTIONS_COUNT; i++) {
-        const struct node_option_info *info = node_option_info(i);
-        if (!node_option_is_obsolete(i) || node_config_same(c, &defaults, i))
-            continue;
-        fprintf(out, "%s%s.%s", any ? ", " : "no effect in this version: ", info->section,
-                info->key);
-        any = true;
-    }
-    if (any)
-        fputc('\n', out);
-    node_config_reset(&defaults);
-}
-
 int node_rules_report(const struct node_cli *cli, FILE *out, FILE *err)
 {
     struct complaints to = {cli, err};
@@ -306,6 +272,5 @@ int node_rules_report(const struct node_cli *cli, FILE *out, FILE *err)
     if (r.count > 0)
         return NODE_EXIT_CONFIG;
     fprintf(out, "%s: good\n", r.c->file == NULL ? "no file, defaults only" : r.c->file);
-    print_unused(r.c, out);
     return NODE_EXIT_OK;
 }

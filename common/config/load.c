@@ -524,8 +524,6 @@ void node_config_print_commented(const struct node_config *c, FILE *out)
         char expected[160];
         node_option_expected(expected, sizeof expected, o);
         print_section(out, i);
-        if (node_option_is_obsolete((enum node_option)i))
-            continue;
         fprintf(out, "# %s\n# expects %s\n", o->summary, expected);
         print_option(out, c, i, false);
     }

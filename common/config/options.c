@@ -197,8 +197,6 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "most blocks in one proof of several batches, on a chain that proves each at once"),
     TEXT(PROVER_QUEUE, "prover", "queue", "sqlite",
          "the job queue: \"sqlite\" or a postgresql:// address"),
-    BOOLEAN(PROVER_SELF_VERIFY, "prover", "self_verify", "true",
-            "no effect: every finished proof is checked"),
     INTEGER(PROVER_RETRIES, "prover", "retries", "3", 0, 100, "further attempts at a failed job"),
     DURATION(PROVER_TAKEOVER_AFTER, "prover", "takeover_after", "10m", 0, 24 * HOUR,
              "time that each validator has to prove a batch before the next one does; those with "
@@ -239,7 +237,6 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "times max_fee_gwei that cancelling blobs may pay while a call waits; 1: never more"),
     INTEGER(L1_MAX_LAG_BLOCKS, "l1", "max_lag_blocks", "10800", 0, 100000000,
             "uncommitted blocks at which no transactions are taken; 0: no limit"),
-    TEXT(L1_CONTRACT, "l1", "contract", "", "no effect: the genesis file names the contract"),
     TEXT(L1_KEYSTORE, "l1", "keystore", "",
          "key file of the account that pays for L1; its own, not the validator's"),
     TEXT(L1_PASSWORD_FILE, "l1", "password_file", "",
@@ -269,8 +266,6 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "are of that version's guest as soon as L1 lists it"),
     INTEGER(UPGRADE_HEIGHT, "upgrade", "height", "0", 0, INT64_C(1) << 53,
             "height from which it votes to activate that version"),
-    INTEGER(UPGRADE_VERSION_2_HEIGHT, "upgrade", "version_2_height", "0", 0, INT64_C(1) << 53,
-            "older form of upgrade.version = 2 with this upgrade.height; 0: not set"),
 
     TEXT(SIGNER_KEYSTORE, "signer", "keystore", "",
          "the validator's key file; empty: keys/validator.json, or the only one in HOME/keys"),
@@ -304,9 +299,4 @@ const struct node_option_info *node_option_info(enum node_option option)
 {
     TD_ASSERT(option < NODE_OPTIONS_COUNT);
     return &OPTIONS[option];
-}
-
-bool node_option_is_obsolete(enum node_option option)
-{
-    return option == NODE_OPT_PROVER_SELF_VERIFY || option == NODE_OPT_L1_CONTRACT;
 }

@@ -24,7 +24,7 @@
 #define NODE_OPTION_TEXT_MAX 1024u /* bytes of one string */
 #define NODE_OPTION_ITEMS_MAX NODE_TOML_ITEMS_MAX
 
-/* A file with this comment has no list of defaults to migrate (legacy/defaults.h). */
+/* A file with this comment has nothing to migrate (legacy/defaults.h). */
 #define NODE_CONFIG_MARK "# Each value in this file holds, even where it equals a default."
 
 enum node_option {
@@ -105,7 +105,6 @@ enum node_option {
     NODE_OPT_PROVER_PLAN_THREADS,
     NODE_OPT_PROVER_BATCH_BLOCKS,
     NODE_OPT_PROVER_QUEUE,
-    NODE_OPT_PROVER_SELF_VERIFY,
     NODE_OPT_PROVER_RETRIES,
     NODE_OPT_PROVER_TAKEOVER_AFTER,
     NODE_OPT_PROVER_URGENT_PER_DAY,
@@ -124,7 +123,6 @@ enum node_option {
     NODE_OPT_L1_MAX_HEAD_AGE,
     NODE_OPT_L1_CANCEL_FEE_FACTOR,
     NODE_OPT_L1_MAX_LAG_BLOCKS,
-    NODE_OPT_L1_CONTRACT,
     NODE_OPT_L1_KEYSTORE,
     NODE_OPT_L1_PASSWORD_FILE,
     NODE_OPT_L1_DATA,
@@ -138,7 +136,6 @@ enum node_option {
     NODE_OPT_TEE_QUOTES,
     NODE_OPT_UPGRADE_VERSION,
     NODE_OPT_UPGRADE_HEIGHT,
-    NODE_OPT_UPGRADE_VERSION_2_HEIGHT,
     NODE_OPT_SIGNER_KEYSTORE,
     NODE_OPT_SIGNER_PASSWORD_FILE,
     NODE_OPT_SIGNER_GUARD_DB,
@@ -216,9 +213,6 @@ struct node_config_error {
 };
 
 const struct node_option_info *node_option_info(enum node_option option);
-
-/* Whether the option has no effect, and is accepted only because earlier releases had it. */
-bool node_option_is_obsolete(enum node_option option);
 
 /* All defaults.  Aborts when there is no memory for them. */
 void node_config_init(struct node_config *c);

@@ -61,11 +61,8 @@ static void fill_sequencer(struct run *r, struct node_shell_options *o)
 
 static struct bft_readiness upgrade_of(const struct node_config *c)
 {
-    const uint32_t version = (uint32_t)node_config_number(c, NODE_OPT_UPGRADE_VERSION);
-    const uint64_t older = (uint64_t)node_config_number(c, NODE_OPT_UPGRADE_VERSION_2_HEIGHT);
-    const uint64_t height = (uint64_t)node_config_number(c, NODE_OPT_UPGRADE_HEIGHT);
-    return (struct bft_readiness){version == 0 && older > 0 ? 2u : version,
-                                  height > 0 ? height : older};
+    return (struct bft_readiness){(uint32_t)node_config_number(c, NODE_OPT_UPGRADE_VERSION),
+                                  (uint64_t)node_config_number(c, NODE_OPT_UPGRADE_HEIGHT)};
 }
 
 static int start_shell(struct run *r, FILE *err)

@@ -155,7 +155,7 @@ class Staking(OnL1):
         options = " --genesis .tandem/genesis.json --home r --batches 3"
         self.type("tandem rebuild --from-l1" + options, 66)
         rebuild = self.quote(self.type("tandem start --home r" + flags, 83), "tandem rebuild") + options
-        self.type("tandem init --upgrade.version_2_height=1" + flags)
+        self.type("tandem init --upgrade.version=2" + flags)
         node = self.type("tandem start")
         self.upgrade(self.quote(node.says(".*has no verifier.*")[0], "tandem l1 upgrade"))
         node.says(r"(?<!not )ready for the next protocol version")

@@ -9,7 +9,7 @@ import unittest
 from contextlib import closing
 
 from tests.lib.anvil import NO_ANVIL, Anvil
-from tests.lib.cli import ALICE, BINARY, INPUTS, MISTYPED, Case
+from tests.lib.cli import ALICE, BINARY, INPUTS, Case
 from tests.lib.counted import run_counted
 from tests.lib.paths import ANVIL, scratch
 from tools.lib import ports
@@ -33,7 +33,6 @@ class Options(Case):
             ([f"--l1.endpoints={URL},ws://127.0.0.1:2"], "no http"),
             ([f"--l1.endpoints={URL},{URL}"], "vote twice"),
             (["--l1.endpoints=" + ",".join(f"{URL}{i}" for i in range(17))], "at most 16"),
-            ([f"--l1.contract={MISTYPED}"], "EIP-55"),
             (["--rpc.namespaces=eth,ETH"], '"ETH"'),
             (["--p2p.external_address=0.0.0.0:1"], "cannot be dialled"),
             ([f"--p2p.seeds={PEER}[::]:1"], "cannot be dialled"),
@@ -60,8 +59,8 @@ class Options(Case):
 
     def test_rules_that_depend_on_the_chain(self):
         self.assertExit(0, "init", "--genesis", INPUTS / "genesis-balance-only.json")
-        self.assertExit(78, "config", "check", "--fault.enabled=true", f"--l1.contract={ALICE}", "--l1.keystore=none",
-                        says=["no endpoint", "fault.enabled", "not the genesis file's", "l1.keystore: "])
+        self.assertExit(78, "config", "check", "--fault.enabled=true", "--l1.keystore=none",
+                        says=["no endpoint", "fault.enabled", "l1.keystore: "])
         self.assertExit(0, "config", "check", "--node.role=follower")
 
 

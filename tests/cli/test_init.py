@@ -78,7 +78,8 @@ class Init(Case):
         text = self.assertExit(0, "config", "defaults").stdout
         for line, then in ((r"# Each value in this file.*", ""), ("device_memory = .*", ""),
                            ("in_flight = .*", "in_flight = 4"), ("tx_fee_cap_gwei = .*", "tx_fee_cap_gwei = 0"),
-                           ("max_peers = .*", "max_peers = 77")):
+                           ("max_peers = .*", "max_peers = 77"), (r"\[prover]", "[prover]\nself_verify = true"),
+                           (r"\[l1]", '[l1]\ncontract = ""')):
             text = re.sub(f"(?m)^{line}", then, text)
         path.write_text(text)
         return path
@@ -94,9 +95,21 @@ class Init(Case):
         options = self.options("old")
         self.assertEqual([options[name] for name in ("rpc.tx_fee_cap_gwei", "prover.in_flight", "p2p.max_peers")],
                          ["1000000000", "0", "77"])
-        path.write_text(re.sub(r"(?m)^# (\w+ = )", r"\1", path.read_text().replace("# gas_cap = ", "# ")))
+        pinned = path.read_text().replace("# gas_cap = ", "# ")
+        path.write_text(re.sub(r"(?m)^# (?!self_verify|contract)(\w+ = )", r"\1", pinned))
         self.assertExit(0, "init", "--home", "old", "--node.name=again")
         self.assertEqual((self.options("old")["prover.in_flight"], copy.read_text()), ("4", before))
+
+    def test_retired_options_are_commented_out_and_then_unknown(self):
+        self.assertExit(0, "init", "--home", "few")
+        path = self.folder / "few/tandem.toml"
+        path.write_text("rpc.gas_cap = 50000000\n[upgrade]\nversion_2_height = 7\nversion = x\n")
+        self.assertExit(78, "config", "check", "--home", "few", says="tandem.toml:4:")
+        path.write_text(path.read_text().replace("= x", "= 4"))
+        self.assertExit(0, "init", "--home", "few", "--node.name=few", says="tandem.toml.before-0.6")
+        self.assertEqual(self.chosen("few"), {"gas_cap", "name", "version"})
+        path.write_text(path.read_text().replace("# version_2_height", "version_2_height"))
+        self.assertExit(78, "config", "check", "--home", "few", says='unknown option "upgrade.version_2_height"')
 
     def test_a_file_that_is_read_only_or_a_link_is_migrated_in_memory(self):
         self.old_home("fixed").chmod(0o444)
@@ -120,10 +133,10 @@ class Init(Case):
         (self.folder / "saved/tandem.toml").write_text(self.assertExit(0, "config", "defaults").stdout)
         self.assertIn("gas_cap", self.chosen("saved"))
 
-    def test_defaults_have_every_option_that_has_an_effect(self):
+    def test_defaults_have_every_option(self):
         defaults = tomllib.loads(self.assertExit(0, "config", "defaults").stdout)
         listed = {f"{section}.{key}" for section, table in defaults.items() for key in table}
-        self.assertEqual(set(self.options("none")) - listed, {"prover.self_verify", "l1.contract"})
+        self.assertEqual(set(self.options("none")), listed)
 
     def test_mistakes_make_nothing(self):
         self.assertExit(0, *NEW, "--l1-chain-id", "5", "--deployer", ALICE)

@@ -49,7 +49,6 @@ Test(config, defaults_are_those_of_the_manual)
     cr_expect_eq(node_config_number(&c, NODE_OPT_P2P_MAX_PEERS), 192);
     cr_expect_eq(node_config_number(&c, NODE_OPT_P2P_HANDSHAKE_TIMEOUT), INT64_C(5000000000));
     cr_expect_eq(node_config_number(&c, NODE_OPT_STORAGE_MIN_FREE_BYTES), INT64_C(2147483648));
-    cr_expect(node_config_boolean(&c, NODE_OPT_PROVER_SELF_VERIFY));
     cr_expect_not(node_config_boolean(&c, NODE_OPT_FAULT_ENABLED));
     cr_expect_eq(node_config_count(&c, NODE_OPT_P2P_PEERS), 0);
     cr_assert_eq(node_config_count(&c, NODE_OPT_RPC_NAMESPACES), 4);

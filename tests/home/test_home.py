@@ -305,14 +305,6 @@ class Home(unittest.TestCase):
         self.expect(66, tandem("config", "check", "--config", "/none", home=self.home), "/none")
         self.expect(74, tandem("config", "check", "--config", self.folder, home=self.home))
 
-    def test_what_has_no_effect_is_named_once(self):
-        self.init()
-        good = self.expect(0, tandem("config", "check", "--prover.mode=off", home=self.home))
-        self.assertEqual(len(good.stdout.splitlines()), 1)
-        chosen = ["--prover.retries=5", "--prover.self_verify=false", "--l1.quorum=2", "--l1.contract=0x1"]
-        told = self.expect(0, tandem("config", "check", *chosen, home=self.home)).stdout.splitlines()
-        self.assertEqual(told[1:], ["no effect in this version: prover.self_verify, l1.contract"])
-
     def test_only_followers_may_sync_less(self):
         self.init()
         less = "--storage.synchronous=normal"
