@@ -114,7 +114,7 @@ FOR_A_BOUND = [
     Rule("which charge a frame could not pay", "debug_traceCall", r"(LOG.|\w*CALL\w*|SELFDESTRUCT) of 0x.*",
          "result.calls.error", lambda found: found.ours.startswith("out of gas") and "gas" in found.theirs),
 ]
-FOR_EARLIER_RELEASES = [
+MORE_LENIENT = [
     Rule("`tandem`, `totalDifficulty`", f"{BLOCKS}|eth_get.*Receipts?|eth_getProof", ANY,
          "result.(tandem|totalDifficulty)", lambda found: found.theirs == ABSENT),
     accepted("`safe` and `finalized` before L1 has a block", ANY, ANY, "(safe|finalized) (block|header) not found"),
@@ -149,7 +149,6 @@ FOR_EARLIER_RELEASES = [
     Rule("the prestate of a call that sets its recipient's delegation", "debug_trace.*", "delegation|block",
          f"(result.)+{STORE}", lambda found: found.theirs == ABSENT),
     accepted("the trace of block 0", "debug_traceBlockBy.*", GENESIS, "not traceable"),
-    Rule("`limit` of step logs", ANY, "options: limit", "result.structLogs", lambda found: len(found.ours) == 3),
     Rule("`disableMemory`, `disableReturnData`", ANY, "options: disable(Memory|ReturnData)",
          "result.structLogs.(memory|returnData)", lambda found: found.theirs == ABSENT),
     accepted("a transaction without chain id", SEND, "unprotected", "replay-protected"),
@@ -159,4 +158,4 @@ FOR_EARLIER_RELEASES = [
 ]
 NOT_BUILT = [refused("absent methods", ANY, "absent", "does not exist"),
              refused("absent methods", "eth_subscribe", ANY, 'no "syncing"')]
-RULES = FOR_THE_PROTOCOL + FOR_A_BOUND + FOR_EARLIER_RELEASES + NOT_BUILT
+RULES = FOR_THE_PROTOCOL + FOR_A_BOUND + MORE_LENIENT + NOT_BUILT

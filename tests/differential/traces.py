@@ -30,7 +30,8 @@ BRIEF = [
 ]
 TRACERS = [*WITH_STACKS, *BRIEF, SCRIPT]
 OPTIONS = [
-    {"limit": 3}, {"reexec": 128}, {"disableMemory": False}, {"disableReturnData": False}, {"other": 1},
+    {"limit": 3}, {"limit": 500}, {"reexec": 128},
+    {"disableMemory": False}, {"disableReturnData": False}, {"other": 1},
     *({"timeout": timeout} for timeout in ("10s", "1m30s", "soon", 10)),
     *({"tracer": name} for name in ("", None, 5, "noTracer", "keccak256PreimageTracer", "muxTracer")),
     CALL_TRACER | {"tracerConfig": None}, CALL_TRACER | {"enableMemory": True, "disableStack": True},

@@ -69,7 +69,7 @@ static void read_steps(void *self, struct node_rpc_call *c, size_t i, const json
 {
     struct node_step_trace *out = self;
     const json_t *limit = node_rpc_member(o, "limit");
-    double steps = json_number_value(limit); /* numbers of a call are read as reals */
+    double bytes = json_number_value(limit); /* numbers of a call are read as reals */
     out->options = (struct node_step_options){
         .memory = enabled(c, i, o, "enableMemory", "disableMemory"),
         .no_stack = node_rpc_flag(c, i, o, "disableStack"),
@@ -77,10 +77,10 @@ static void read_steps(void *self, struct node_rpc_call *c, size_t i, const json
         .return_data = enabled(c, i, o, "enableReturnData", "disableReturnData")};
     if (limit == NULL)
         return;
-    if (!json_is_number(limit) || !(steps >= 0 && steps <= 1e15))
-        node_rpc_bad(c, (struct node_rpc_place){i, "limit"}, "want a number of instructions");
+    if (!json_is_number(limit) || !(bytes >= 0 && bytes <= 1e15))
+        node_rpc_bad(c, (struct node_rpc_place){i, "limit"}, "want a number of bytes");
     else
-        out->options.limit = (uint64_t)steps;
+        out->options.limit = (uint64_t)bytes;
 }
 
 static void read_calls(void *self, struct node_rpc_call *c, size_t i, const json_t *own)

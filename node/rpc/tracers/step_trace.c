@@ -98,11 +98,11 @@ static void step(void *self, const struct exec_trace_step *s)
     struct node_step_trace *t = self;
     struct node_text *out = t->out;
     struct node_step_charge charge;
-    if (out->failed || (t->options.limit != 0 && t->count >= t->options.limit))
+    if (out->failed || (t->options.limit != 0 && t->bytes > t->options.limit))
         return;
-    t->count++;
     node_step_charge(&charge, s, t->run->upgrades, t->run);
     node_text_item(out);
+    const size_t start = out->len;
     node_text_open(out, '{');
     node_trace_put_number(out, "pc", s->pc);
     node_text_key(out, "op");
@@ -125,6 +125,7 @@ static void step(void *self, const struct exec_trace_step *s)
     if (!t->options.no_storage && charge.error[0] == '\0')
         put_storage(t, s);
     node_text_close(out, '}');
+    t->bytes += out->len - start;
 }
 
 struct exec_tracer node_step_trace_begin(void *self, const struct node_trace_run *run)
@@ -133,7 +134,7 @@ struct exec_tracer node_step_trace_begin(void *self, const struct node_trace_run
     t->out = run->out;
     t->arena = run->arena;
     t->run = run;
-    t->count = 0;
+    t->bytes = 0;
     t->slots = NULL;
     t->output = td_bytes_of(NULL, 0);
     node_text_raw(t->out, "{\"structLogs\":[");

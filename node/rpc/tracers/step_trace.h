@@ -9,7 +9,7 @@
 
 struct node_step_options {
     bool memory, no_stack, no_storage, return_data;
-    uint64_t limit; /* instructions; 0: no such limit */
+    uint64_t limit; /* no step follows once the steps have more bytes; 0: no such limit */
 };
 
 struct node_step_slot;
@@ -20,7 +20,7 @@ struct node_step_trace {
     struct td_arena *arena; /* slots seen, and the output */
     const struct node_trace_run *run;
     struct td_bytes output; /* of the run, or the code it made */
-    uint64_t count;
+    uint64_t bytes;         /* of the steps so far */
     struct node_step_slot *slots;
 };
 
