@@ -59,13 +59,6 @@ def contracts(root: pathlib.Path = ROOT) -> dict[str, File]:
     return copies(root / artifacts.COMPILED, "*/*.json")
 
 
-def released_contracts() -> dict[str, File]:
-    """Each artifact name that a release installed, with the newest pinned content. Programs load them by name."""
-    releases = sorted((folder for folder in RELEASED.iterdir() if folder.is_dir()),
-                      key=lambda folder: [*map(int, folder.name.split("."))])
-    return {name: file for folder in releases for name, file in copies(folder, "*/*.json").items()}
-
-
 def predeploys(build: pathlib.Path) -> dict[str, File]:
     """Only the contracts that the copyright file credits, but with the script that fetches the copyleft ones."""
     credited = (HERE / "debian/copyright").read_text(encoding="utf-8")
@@ -139,7 +132,7 @@ def runtime(build: pathlib.Path) -> dict[str, dict[str, File]]:
     """By folder, what the programs read when they run a local network or check a GPU, and its credits."""
     return {
         "lib/tandem": {name: built(build / name) for name in GUEST_IMAGES},
-        "share/tandem/contracts": released_contracts() | contracts(),
+        "share/tandem/contracts": contracts(),
         "share/tandem/contracts/released": copies(RELEASED, "*/*/*.json"),
         "share/tandem": predeploys(build),
         "share/doc": {"tandem/copyright": built(HERE / "debian/copyright")},

@@ -39,14 +39,10 @@ generated/%.h: %.idl
 generated/%.rs: %.idl
 	$(TANDEM) program bind --rust $<
 
+# The paths of crates end up in the code, where a home folder does not belong.
 target/%/$(TARGET)/release/libmain.a: $(BINDINGS) always
-ifneq ($(shell grep -s '^[a-z() ]*mod tandem;' main.rs),) # tandem.rs alone, without the crate; overflows wrap
-	rustc --edition 2021 --target $(TARGET) --crate-type staticlib -O -g -C lto $(RUSTFLAGS) --out-dir $(@D) main.rs \
-		$(if $(filter debug,$*),--cfg 'feature="debug"')
-else # the paths of crates end up in the code, where a home folder does not belong
 	RUSTFLAGS="--remap-path-prefix=$${CARGO_HOME:-$$HOME/.cargo}=cargo $(RUSTFLAGS)" \
 		cargo build --quiet --release --target $(TARGET) --target-dir target/$* $(if $(filter debug,$*),--features debug)
-endif
 
 clean:
 	rm -rf program.hex program.elf debug.elf generated target

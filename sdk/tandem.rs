@@ -1,5 +1,4 @@
-//! Host calls and the panic handler. The crate in `tandem/` is built on this file, and a program that needs nothing
-//! else can use it alone, as `mod tandem;`.
+//! Host calls and the panic handler. The crate in `tandem/` is built on this file.
 
 /// A word of the EVM, lowest limb first.
 #[derive(Clone, Copy, PartialEq, Eq)]

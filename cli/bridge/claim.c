@@ -470,15 +470,9 @@ bool bridge_list(struct l1_session *s, const struct td_addr *to,
 {
     char filter[2u * TD_ADDR_TEXT_BYTES + 20u] = "null", address[TD_ADDR_TEXT_BYTES];
     uint64_t batch = 0, index = 0;
-    bool orders;
     if (to != NULL) {
-        if (!bridge_node_lists_orders(s, &orders))
-            return false;
         td_addr_print(address, to);
-        if (orders)
-            snprintf(filter, sizeof filter, "\"%s\",\"recipient\":\"%s\"", address, address);
-        else
-            snprintf(filter, sizeof filter, "\"%s\"", address);
+        snprintf(filter, sizeof filter, "\"%s\",\"recipient\":\"%s\"", address, address);
     }
     for (bool more = true; more;) {
         const uint64_t batch_before = batch, index_before = index;

@@ -43,8 +43,8 @@ bool bridge_node_lists_orders(struct l1_session *s, bool *out)
 bool bridge_fail_without_orders(struct l1_session *s)
 {
     return session_fail(s, NODE_EXIT_CHECK_FAILED,
-                        "the L2 node lists no orders: it is of an earlier release, or has not read "
-                        "L1 yet\nName another node: --rpc URL");
+                        "the L2 node lists no orders: it has not read L1 yet"
+                        "\nName another node: --rpc URL");
 }
 
 bool bridge_order_read(struct abi_order *out, const json_t *item)

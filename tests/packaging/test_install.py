@@ -81,16 +81,14 @@ class Layout(unittest.TestCase):
         self.assertEqual(files_below(base), ["bin/other"])
         self.assertEqual(list(base.rglob("tandem*")), [])
 
-    def test_each_released_artifact_name_stays_beside_the_current_ones(self):
+    def test_released_artifacts_lie_below_the_current_ones(self):
         install(BUILD, self.dir, "--prefix", self.dir / "p")
         installed, pinned = self.dir / "p/share/tandem/contracts", ROOT / "settlement/released"
         names = [name for name in files_below(pinned) if name.endswith(".json")]
         current = [name for name in files_below(COMPILED) if name.endswith(".json")]
         self.assertEqual(files_below(installed / "released"), names)
-        self.assertEqual({name for name in files_below(installed) if not name.startswith("released/")},
-                         {name.split("/", 1)[1] for name in names} | set(current))
+        self.assertEqual([name for name in files_below(installed) if not name.startswith("released/")], current)
         for name, source in (("Chain.sol/Chain.json", COMPILED),
-                             ("Council2.sol/Council2.json", pinned / "0.3"),
                              ("released/0.1/Chain.sol/Chain.json", pinned.parent)):
             self.assertEqual((installed / name).read_text(), (source / name).read_text(), name)
 

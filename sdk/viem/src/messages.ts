@@ -4,7 +4,7 @@ import { getBlock, readContract } from "viem/actions";
 import { type bridgeAbi, messageHubAbi } from "./abi.js";
 import { type BridgeClient, type ChainClient, getContracts, getCouncil } from "./contracts.js";
 import { TandemError } from "./errors.js";
-import { type RpcMessage, type RpcOrder, type RpcPlace, rpc, showsOrders } from "./rpc.js";
+import { type RpcMessage, type RpcOrder, type RpcPlace, rpc } from "./rpc.js";
 
 /** A transaction on L2 and which of its messages, by default the first; or a place in a batch. */
 export type MessageId = { hash: Hash; index?: number } | { batch: number; index: number };
@@ -119,7 +119,7 @@ export async function* listedFor(
   client: ChainClient,
   { type, to, fromBatch = 0 }: ListParameters,
 ): AsyncGenerator<RpcPlace & { transactionHash?: Hash; order?: RpcOrder }> {
-  const filter = (await showsOrders(client)) ? { to, recipient: to } : { to };
+  const filter = { to, recipient: to };
   const pageAt = (place: RpcPlace) =>
     rpc(client, type === "transfer" ? "tandem_getTransfers" : "tandem_getWithdrawals", { ...filter, ...place });
   for (let next: RpcPlace | null = { batch: toHex(fromBatch), index: "0x0" }; next;) {

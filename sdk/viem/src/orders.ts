@@ -138,9 +138,9 @@ export async function prepareOrder(
   if (!(Number.isInteger(fillWithin) && fillWithin > 0 && fillWithin <= FILL_SECONDS_MAX))
     throw new TandemError(`fillWithin must be a whole number of seconds from 1 to ${FILL_SECONDS_MAX}.`);
   await getDeployed(client, "advance", client, target);
-  // An older node would show a withdrawal without its order, and claiming that would only fill the escrow.
+  // It would show a withdrawal without its order, and claiming that would only fill the escrow.
   if (!(await showsOrders(client)))
-    throw new TandemError(`The node of ${client.chain.name} is too old to follow fast transfers. Use another one.`);
+    throw new TandemError(`The node of ${client.chain.name} has not read L1, so it shows no orders. Use another one.`);
   const order = {
     source: BigInt(client.chain.id),
     destination: BigInt(target.chain.id),

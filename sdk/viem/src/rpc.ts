@@ -157,7 +157,7 @@ export function rpc<M extends keyof Results>(client: Client, method: M, ...param
   return client.request<{ Method: string; Parameters: unknown[]; ReturnType: never }>({ method, params });
 }
 
-/** Whether the node shows the orders of fast transfers and withdrawals, as release 0.3 does not. */
+/** Whether the node shows the orders of fast transfers and withdrawals, for which it must have read L1. */
 export async function showsOrders(client: Client): Promise<boolean> {
   return Boolean((await rpc(client, "tandem_l1Contracts"))?.advance);
 }

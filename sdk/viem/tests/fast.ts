@@ -177,8 +177,8 @@ for (const [code, refusal] of [
 }
 const impostor = await connect({ chain: { ...client.chain, id: l1.chain.id }, l1Rpc: L1 });
 await assert.rejects(impostor.getMirror({ token: own }), /has L1's chain id/);
-const released = altered(client, "tandem_l1Contracts", (answer: object) => ({ ...answer, advance: undefined }));
-await assert.rejects(released.withdraw({ amount, fast }), /too old/);
+const unread = altered(client, "tandem_l1Contracts", (answer: object) => ({ ...answer, advance: null }));
+await assert.rejects(unread.withdraw({ amount, fast }), /has not read L1/);
 const precompile = toHex(4, { size: 20 }),
   gas = 100_000n,
   withdrawing = (to: Address) => encodeFunctionData({ ...l2Bridge, functionName: "withdraw", args: [token, to, 1n] }),
@@ -387,10 +387,10 @@ const young = altered(client, "tandem_getBatch", (batch, [number]: [Hash]) => {
 assert.deepEqual(await areFilled(lasting, young), [true, false, false], "a node that began at a snapshot");
 assert.equal((await client.getWithdrawalStatus(open)).stage, "proven");
 await assert.rejects(client.claimWithdrawal(open), { revert: "StillFillable" });
-const orderless = altered(released as never, "tandem_getWithdrawal", (one: object) => ({ ...one, order: undefined }));
+const orderless = altered(unread as never, "tandem_getWithdrawal", (one: object) => ({ ...one, order: undefined }));
 await assert.rejects(orderless.claimWithdrawal(open), /shows no orders/);
 assert.equal((await orderless.getWithdrawalStatus(standard)).stage, "claimable");
-// A stranger's claim, which is all that release 0.3 can do, pays only the escrow.
+// A stranger's claim pays only the escrow.
 const { proof } = await client.waitForWithdrawal(escrowed);
 await assert.rejects(filler.fillOrder(escrowed), { revert: "FillTooLate" });
 await mined(l1, filler.l1.writeContract({ ...bridge, functionName: "withdraw", args: [proof!] }));

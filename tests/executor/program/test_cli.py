@@ -156,11 +156,11 @@ class Program(unittest.TestCase):
         self.assertRegex(self.call(INCREMENT, code=1), r"(?s)null pointer.*0x0*8\b.*main.rs:21")
         self.assertRegex(self.call(NUMBER, code=1, elf="debug.elf"), r"print: no 5\n.*reverted: panic at main.rs:15\b")
 
-    def check_release_0_3(self, main, change=("", "")):
-        """Its program in a new project, and its own project. The archive has what its `program new` copied."""
+    def check_release_0_3(self, main):
+        """Its own project. The archive has what its `program new` copied."""
         with tarfile.open(FIXTURES / "kit-0.3.tar.xz") as archive:
             old = {file.name: archive.extractfile(file).read().decode() for file in archive}
-        self.assertEqual(self.build({main: old[main].replace(*change)}), "")
+        self.assertEqual(self.build({"main.c": old["main.c"]}), "", "its program in C also builds in a new project")
         self.check_counts()
         for path in self.folder.rglob("*"):
             if path.is_file():
@@ -177,8 +177,7 @@ class Program(unittest.TestCase):
 
     @needs_rust
     def test_release_0_3_in_rust(self):
-        wrapping = "U256::from(core::hint::black_box(usize::MAX) + 2)"  # there an overflow does not panic
-        self.check_release_0_3("main.rs", ("U256::from(1)", wrapping))
+        self.check_release_0_3("main.rs")
 
     def check_token(self, suffix, *settings):
         sources = {f"main.{suffix}": (EXAMPLES / f"token.{suffix}").read_text(),
