@@ -55,6 +55,9 @@ compute_args = get_option('optimize_compute') ? ['-O2'] : []
 command_args = get_option('optimization') == '3' ? ['-O0'] : []
 command_args += compiler.get_supported_arguments('-Wno-maybe-uninitialized')
 glue_args = get_option('optimization') == '3' ? ['-O1'] : []
+# For a target that uses #embed.  In its direct mode, Debian's ccache overlooks a change of an embedded file, and
+# -Xpreprocessor turns that mode off.
+embed_args = ['--embed-dir=' + meson.project_source_root(), '-Xpreprocessor', '-DTD_EMBED']
 pch = compiler.get_id() == 'gcc' ? [meson.project_source_root() / 'tools/pch/library.h'] : []
 # The vector kernels keep ASan there.  UBSan makes their unrolled code compile for minutes; `make fuzz` has it.
 vector_args = ['-O3'] + (get_option('optimize_compute') ? ['-fno-sanitize=undefined'] : [])
@@ -143,7 +146,7 @@ tandem_byz = executable('tandem-byz', testnet_byz_src,
   c_args: ['-DTD_BYZ=1', glue_args], dependencies: [cli, testnet])
 # The sandbox of JavaScript tracers, also found beside `tandem`.  Its limits leave no room for a sanitizer.
 tandem_js = executable('tandem-js', node_js_src, dependencies: dependency('duktape'),
-  c_args: [glue_args, '-fno-sanitize=all'], link_args: '-fno-sanitize=all')
+  c_args: [glue_args, embed_args, '-fno-sanitize=all'], link_args: '-fno-sanitize=all')
 # What `tandem guest` and `tandem prover` take by default.
 guest_default = []
 foreach name, image : guests_shipped

@@ -38,6 +38,6 @@ testnet_lib = static_library('testnet',
   'virtual/swarm/rollup_command.c', 'virtual/swarm/search.c', 'virtual/swarm/shrink.c', 'virtual/swarm/swarm.c',
   'virtual/swarm/generate_stake.c', 'virtual/swarm/team.c', 'virtual/swarm/trial.c',
   include_directories: root, dependencies: testnet_deps,
-  c_args: [command_args, '-DTD_PCH="testnet/network/network.h"', '--embed-dir=' + meson.project_source_root()],
+  c_args: [command_args, '-DTD_PCH="testnet/network/network.h"', embed_args],
   c_pch: pch)
 testnet = declare_dependency(link_with: testnet_lib, dependencies: testnet_deps)

@@ -1,13 +1,7 @@
 # Addresses that follow from code, transfers and orders.
-l1_pinned_code = []
-foreach name : ['Advance', 'Lockbox']
-  l1_pinned_code += custom_target(input: '../../settlement/pinned' / name + '.hex', output: name + '.c',
-    command: [find_program('python3'), files('../../node/ops/embed.py'), '@INPUT@', 'node_pinned_' + name.to_lower(),
-              '@OUTPUT@'])
-endforeach
 l1_pinned = declare_dependency(dependencies: l1,
-  link_with: static_library('l1_pinned', 'create2.c', 'order.c', 'pinned.c', 'transfer.c', l1_pinned_code,
-    include_directories: root, dependencies: l1, c_args: command_args))
+  link_with: static_library('l1_pinned', 'create2.c', 'order.c', 'pinned.c', 'transfer.c',
+    include_directories: root, dependencies: l1, c_args: [command_args, embed_args]))
 
 # Calls and events of the chain's contracts.
 l1_calls_deps = [chain_batch, chain_genesis, common_keys, l1, l1_pinned, home, prover]

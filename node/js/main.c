@@ -34,10 +34,20 @@
 /* Twice the longest timeout, for a process whose node died just as it started. */
 #define CPU_SECONDS 60u
 
-extern const unsigned char node_js_big_integer[], node_js_library[], node_js_syntax[],
-    node_js_runtime[];
-extern const size_t node_js_big_integer_bytes, node_js_library_bytes, node_js_syntax_bytes,
-    node_js_runtime_bytes;
+/* BigInteger.js (public domain) is the bigInt of go-ethereum's tracers: Debian's node-big-integer.
+ */
+static const unsigned char BIG_INTEGER[] = {
+#embed "/usr/share/nodejs/big-integer/BigInteger.js"
+};
+static const unsigned char LIBRARY[] = {
+#embed "node/js/library.js"
+};
+static const unsigned char SYNTAX[] = {
+#embed "node/js/syntax.js"
+};
+static const unsigned char RUNTIME[] = {
+#embed "node/js/runtime.js"
+};
 
 #define ALLOW(name)                                                                                \
     BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_##name, 0, 1),                                         \
@@ -131,12 +141,12 @@ int main(int argc, char **argv)
         (void)send_message(js);
         return 1;
     }
-    duk_eval_lstring_noresult(js, (const char *)node_js_big_integer, node_js_big_integer_bytes);
-    duk_eval_lstring_noresult(js, (const char *)node_js_library, node_js_library_bytes);
-    duk_eval_lstring(js, (const char *)node_js_runtime, node_js_runtime_bytes);
+    duk_eval_lstring_noresult(js, (const char *)BIG_INTEGER, sizeof BIG_INTEGER);
+    duk_eval_lstring_noresult(js, (const char *)LIBRARY, sizeof LIBRARY);
+    duk_eval_lstring(js, (const char *)RUNTIME, sizeof RUNTIME);
     duk_push_c_function(js, send_message, 1);
     duk_push_c_function(js, receive_message, 0);
-    duk_eval_lstring(js, (const char *)node_js_syntax, node_js_syntax_bytes);
+    duk_eval_lstring(js, (const char *)SYNTAX, sizeof SYNTAX);
     (void)duk_pcall(js, 3);
     _exit(1);
 }

@@ -9,11 +9,9 @@ endforeach
 dashboard_page = custom_target('dashboard-page', input: 'dashboard/index.html', output: 'dashboard.html',
   depend_files: dashboard_parts,
   command: [find_program('python3'), files('dashboard/bundle.py'), '@INPUT@', '@OUTPUT@'])
-dashboard_c = custom_target('dashboard', input: dashboard_page, output: 'dashboard.c', depend_files: 'embed.py',
-  command: [find_program('python3'), files('embed.py'), '@INPUT@', 'node_ops_dashboard', '@OUTPUT@'])
 node_ops_deps = [base_host, chain_batch, consensus, executor]
 node_ops_lib = static_library('node_ops',
   'duty.c', 'fleet.c', 'health.c', 'histogram.c', 'lag.c', 'metrics.c', 'page.c', 'standing.c', 'status.c', 'text.c',
-  dashboard_c,
-  include_directories: root, dependencies: node_ops_deps, c_args: command_args)
+  dashboard_page,
+  include_directories: root, dependencies: node_ops_deps, c_args: [command_args, embed_args, '--embed-dir=' + meson.current_build_dir()])
 node_ops = declare_dependency(link_with: node_ops_lib, dependencies: node_ops_deps)

@@ -47,7 +47,3 @@ void node_ops_status(struct node_ops_text *t, const struct node_ops_view *v);
 /* The member "rollup" with a comma before it; `s` may be NULL. */
 void node_ops_standing_status(struct node_ops_text *t, const struct node_l1_standing *s);
 void node_ops_standing_metrics(struct node_ops_text *t, const struct node_l1_standing *s);
-
-/* dashboard/, by its bundle.py and embed.py. */
-extern const unsigned char node_ops_dashboard[];
-extern const size_t node_ops_dashboard_bytes;

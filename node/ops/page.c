@@ -80,7 +80,11 @@ static int metrics(struct node_ops_text *t, const struct node_ops_view *v)
 static int dashboard(struct node_ops_text *t, const struct node_ops_view *v)
 {
     (void)v;
-    node_ops_append(t, node_ops_dashboard, node_ops_dashboard_bytes);
+    /* dashboard/, by its bundle.py. */
+    static const unsigned char PAGE[] = {
+#embed "dashboard.html"
+    };
+    node_ops_append(t, PAGE, sizeof PAGE);
     return 200;
 }
 

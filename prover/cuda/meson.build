@@ -12,19 +12,18 @@ if nvcc.found()
     '-gencode', 'arch=compute_75,code=[@0@,compute_75]'.format(nvcc_code),
     get_option('werror') ? ['-Werror', 'all-warnings'] : [],
     '-I', meson.project_source_root(), '-MMD', '-MF', '@DEPFILE@', '-o', '@OUTPUT@', '@INPUT@']
-  embed_command = [find_program('python3'), files('embed.py'), '@INPUT@', '@OUTPUT@']
   # No fast kernel may spill or use local memory.
   prover_fatbin = custom_target('kernels.fatbin', input: 'kernels.cu', output: 'kernels.fatbin',
     depfile: 'kernels.d',
     command: [nvcc_command, '-Xptxas', '--warn-on-spills,--warn-on-local-memory-usage'])
-  prover_cuda_src += custom_target('fatbin.c', input: prover_fatbin, output: 'fatbin.c',
-    command: [embed_command, 'gpu_fatbin'])
+  prover_cuda_src += [prover_fatbin, configure_file(input: 'fatbin.c.in', output: 'kernels_fatbin.c',
+    configuration: {'NAME': 'gpu_fatbin', 'FILE': 'kernels.fatbin'})]
   prover_cuda_args = ['-DGPU_FATBIN=gpu_fatbin', '-DGPU_TOOLKIT="this build\'s nvcc @0@"'.format(nvcc_release)]
   if get_option('gpu_code') == 'all'
     plain_fatbin = custom_target('plain.fatbin', input: 'kernels.cu', output: 'plain.fatbin',
       depfile: 'plain.d', command: [nvcc_command, '-DGPU_PLAIN', '-Xptxas', '-O1'])
-    prover_cuda_src += custom_target('plain.c', input: plain_fatbin, output: 'plain.c',
-      command: [embed_command, 'gpu_fatbin_plain'])
+    prover_cuda_src += [plain_fatbin, configure_file(input: 'fatbin.c.in', output: 'plain_fatbin.c',
+      configuration: {'NAME': 'gpu_fatbin_plain', 'FILE': 'plain.fatbin'})]
     prover_cuda_args += '-DGPU_FATBIN_PLAIN=gpu_fatbin_plain'
   endif
 endif
@@ -32,4 +31,4 @@ endif
 # Goes with `prover` or `prover_test`.
 prover_cuda = declare_dependency(dependencies: dependency('dl'),
   link_with: static_library('prover_cuda', prover_cuda_src, include_directories: root, dependencies: blst,
-    c_args: [prover_cuda_args, compute_args, nvcc.found() ? [] : command_args]))
+    c_args: [prover_cuda_args, compute_args, nvcc.found() ? embed_args : command_args]))

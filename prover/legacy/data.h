@@ -1,4 +1,4 @@
-/* release-0.1.bin, as embed.py compiles it in. */
+/* The bytes of release-0.1.bin. */
 #pragma once
 
 #include <stddef.h>

@@ -52,7 +52,7 @@ Test(gpu_driver, prototypes_are_those_of_cuda_h)
 }
 
 #ifdef GPU_FATBIN
-extern const unsigned long long GPU_FATBIN[];
+extern const unsigned char GPU_FATBIN[];
 #define FATBIN GPU_FATBIN
 #else
 static const uint64_t FATBIN[] = {STANDIN_FATBIN_MAGIC, 0};
