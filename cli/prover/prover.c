@@ -15,6 +15,8 @@
 #include "cli/prover/check/check.h"
 #include "cli/prover/legacy/prover.h"
 #include "cli/prover/prover_bench.h"
+#include "cli/prover/prover_fleet.h"
+#include "cli/prover/prover_list.h"
 #include "cli/prover/subcommands.h"
 #include "common/codes.h"
 #include "common/exit_codes.h"
@@ -26,9 +28,7 @@
 #include "prover/legacy/legacy.h"
 #include "services/worker/prover_batch.h"
 #include "services/worker/prover_device.h"
-#include "services/worker/prover_fleet.h"
 #include "services/worker/prover_health.h"
-#include "services/worker/prover_outlook.h"
 #include "services/worker/prover_take.h"
 
 #define PIPED_BYTES_MAX ((size_t)4 << 30) /* of a proof that is no file: some 400 segments */

@@ -12,9 +12,16 @@
  * c->device_news what is used.  An exit code. */
 int prover_device_attach(struct node_worker *c, struct node_prover *prover);
 
+/* Returns the number of entries of prover.devices, or 0 if prover.mode wants no GPU. */
+uint32_t prover_devices_listed(const struct node_config *config);
+
+/* ---- supervisor.c */
+
 /* prover_work, in a process for each entry of prover.devices: a fault of a GPU spoils its whole
  * process, which is then replaced. */
 int prover_work_on_devices(struct node_worker *c);
+
+/* ---- in_flight.c */
 
 /* How many proofs to have under way, once attached: 1 on the CPU. */
 uint32_t prover_in_flight(const struct node_worker *c);

@@ -31,6 +31,8 @@ void prover_outlook_free(struct prover_outlook *o);
  * seconds_left becomes that of these alone. */
 void prover_outlook_mark(struct prover_outlook *o, uint64_t id, uint64_t now_ms);
 
+/* "3 min"; no line end. */
+void prover_time_print(FILE *to, double seconds);
 /* "2 of 5 jobs proven, 1 worker, about 3 min left"; no line end. */
 void prover_outlook_print(FILE *to, const struct prover_outlook *o);
 
@@ -38,5 +40,3 @@ void prover_outlook_print(FILE *to, const struct prover_outlook *o);
 /* Writes that line, or the store's error, for a worker that has finished a job.  Of a long queue
  * it says only that, so its cost is bounded. */
 void prover_outlook_summary(char out[PROVER_SUMMARY_BYTES], struct store_jobs *jobs);
-
-int prover_list(struct node_worker *c);

@@ -1,5 +1,5 @@
 #define _POSIX_C_SOURCE 200809L
-#include "services/worker/prover_fleet.h"
+#include "cli/prover/prover_fleet.h"
 
 #include <inttypes.h>
 #include <signal.h>
