@@ -446,7 +446,8 @@ enum td_error node_home_hex_key_new(const char *path, uint8_t secret[32],
 {
     char text[TRANSPORT_TEXT_BYTES + 2u];
     td_secret_random(secret, 32);
-    TD_ASSERT(td_hex_encode(text, sizeof text, TD_HEX_BARE, secret, 32) == TD_OK);
+    const enum td_error encoded = td_hex_encode(text, sizeof text, TD_HEX_BARE, secret, 32);
+    TD_ASSERT(encoded == TD_OK);
     text[TRANSPORT_TEXT_BYTES] = '\n';
     const enum td_error e = node_keystore_write(path, text, TRANSPORT_TEXT_BYTES + 1u, why);
     td_secret_wipe(text, sizeof text);

@@ -70,7 +70,8 @@ bool node_image_is_released(char text[NODE_IMAGE_TEXT_BYTES], enum node_guest gu
     uint8_t hash[EXEC_SHA256_BYTES];
     char hex[2u * sizeof hash + 1u], path[NODE_PATH_BYTES];
     exec_sha256(hash, image, len);
-    TD_ASSERT(td_hex_encode(hex, sizeof hex, TD_HEX_BARE, hash, sizeof hash) == TD_OK);
+    const enum td_error encoded = td_hex_encode(hex, sizeof hex, TD_HEX_BARE, hash, sizeof hash);
+    TD_ASSERT(encoded == TD_OK);
     (void)node_asset_find(path, NODE_ASSET_IMAGE, info->file);
     snprintf(text, NODE_IMAGE_TEXT_BYTES,
              "%.200s is not the guest image of release %s, and L1 takes proofs of one image only\n"
@@ -86,7 +87,9 @@ struct td_p2_digest node_guest_released_program(enum node_guest guest)
     struct td_p2_digest program;
     struct td_reader r;
     size_t len = 0;
-    TD_ASSERT(td_hex_decode(bytes, sizeof bytes, &len, TD_HEX_PREFIXED, hex, strlen(hex)) == TD_OK);
+    const enum td_error decoded =
+        td_hex_decode(bytes, sizeof bytes, &len, TD_HEX_PREFIXED, hex, strlen(hex));
+    TD_ASSERT(decoded == TD_OK);
     td_reader_init(&r, bytes, len);
     for (size_t i = 0; i < TD_P2_DIGEST; i++)
         program.e[i].v = td_get_u32(&r);

@@ -178,7 +178,8 @@ int node_home_key_create(const struct node_cli *cli, FILE *err, const struct nod
         td_secp_free(secp);
         secret = drawn.secret;
     }
-    TD_ASSERT(node_key_address(addr, pub, secret));
+    const bool is_key = node_key_address(addr, pub, secret);
+    TD_ASSERT(is_key);
     int code = create(cli, err, what, secret, addr);
     td_secp_key_reset(&drawn);
     return code;

@@ -94,9 +94,10 @@ static void write_line(FILE *to, const struct p2p_learnt *l)
     uint8_t bytes[P2P_RECORD_BYTES_MAX];
     char record[2u * sizeof bytes + 1u], id[2u * sizeof r->transport + 1u];
     size_t len = p2p_record_encode(bytes, r);
-    TD_ASSERT(td_hex_encode(record, sizeof record, TD_HEX_BARE, bytes, len) == TD_OK);
-    TD_ASSERT(td_hex_encode(id, sizeof id, TD_HEX_BARE, r->transport, sizeof r->transport) ==
-              TD_OK);
+    enum td_error encoded = td_hex_encode(record, sizeof record, TD_HEX_BARE, bytes, len);
+    TD_ASSERT(encoded == TD_OK);
+    encoded = td_hex_encode(id, sizeof id, TD_HEX_BARE, r->transport, sizeof r->transport);
+    TD_ASSERT(encoded == TD_OK);
     fprintf(to, "%s %" PRIu64 " # %s@%s%s%s:%u\n", record, l->seen_s, id, v6 ? "[" : "", r->host,
             v6 ? "]" : "", r->port);
 }

@@ -21,8 +21,10 @@ void td_dev_key(const struct td_secp *ctx, struct td_secp_key *out, uint32_t ind
     struct td_pubkey parent;
     TD_ASSERT(index <= INT32_MAX);
     out->token = NULL;
-    TD_ASSERT(td_hex_decode_fixed(out->secret, 32, TD_HEX_BARE, PARENT_KEY, 64) == TD_OK);
-    TD_ASSERT(td_hex_decode_fixed(chain_code, 32, TD_HEX_BARE, CHAIN_CODE, 64) == TD_OK);
+    enum td_error decoded = td_hex_decode_fixed(out->secret, 32, TD_HEX_BARE, PARENT_KEY, 64);
+    TD_ASSERT(decoded == TD_OK);
+    decoded = td_hex_decode_fixed(chain_code, 32, TD_HEX_BARE, CHAIN_CODE, 64);
+    TD_ASSERT(decoded == TD_OK);
     td_secp_key_pub(ctx, &point, out);
     td_secp_pub_encode(ctx, &parent, &point);
     crypto_auth_hmacsha512_init(&hmac, chain_code, sizeof chain_code);
@@ -30,5 +32,7 @@ void td_dev_key(const struct td_secp *ctx, struct td_secp_key *out, uint32_t ind
     crypto_auth_hmacsha512_update(&hmac, number, sizeof number);
     crypto_auth_hmacsha512_final(&hmac, mac);
     /* It fails for one index in 2^127. */
-    TD_ASSERT(secp256k1_ec_seckey_tweak_add(secp256k1_context_static, out->secret, mac) == 1);
+    const bool derived =
+        secp256k1_ec_seckey_tweak_add(secp256k1_context_static, out->secret, mac) == 1;
+    TD_ASSERT(derived);
 }

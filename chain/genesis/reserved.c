@@ -63,7 +63,9 @@ const struct node_reserved *node_reserved_of(const struct td_addr *addr)
     char text[TD_ADDR_TEXT_BYTES];
     if (exec_precompile_index(addr, 1) != 0)
         return &PRECOMPILE;
-    TD_ASSERT(td_hex_encode(text, sizeof text, TD_HEX_BARE, addr->b, TD_ADDR_BYTES) == TD_OK);
+    const enum td_error encoded =
+        td_hex_encode(text, sizeof text, TD_HEX_BARE, addr->b, TD_ADDR_BYTES);
+    TD_ASSERT(encoded == TD_OK);
     for (const struct node_reserved *r = TABLE; r < TABLE_END; r++)
         if (r->prefix[0] == text[0] && strncmp(r->prefix, text, strlen(r->prefix)) == 0)
             return r;
@@ -82,10 +84,12 @@ uint32_t node_predeploys_put(struct node_genesis_account out[NODE_PREDEPLOYS_MAX
         struct node_genesis_account *a = &out[count++];
         uint8_t *code = storage->code + used;
         *a = (struct node_genesis_account){.nonce = 1, .code.ptr = code}; /* EIP-161 */
-        TD_ASSERT(td_hex_decode_fixed(a->addr.b, TD_ADDR_BYTES, TD_HEX_BARE, r->prefix,
-                                      strlen(r->prefix)) == TD_OK);
-        TD_ASSERT(td_hex_decode(code, sizeof storage->code - used, &a->code.len, TD_HEX_BARE,
-                                r->code, strlen(r->code)) == TD_OK);
+        enum td_error decoded = td_hex_decode_fixed(a->addr.b, TD_ADDR_BYTES, TD_HEX_BARE,
+                                                    r->prefix, strlen(r->prefix));
+        TD_ASSERT(decoded == TD_OK);
+        decoded = td_hex_decode(code, sizeof storage->code - used, &a->code.len, TD_HEX_BARE,
+                                r->code, strlen(r->code));
+        TD_ASSERT(decoded == TD_OK);
         used += a->code.len;
     }
     return count;

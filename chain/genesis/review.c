@@ -34,7 +34,8 @@ struct td_addr node_genesis_published(uint32_t index)
 {
     struct td_addr addr;
     TD_ASSERT(index < NODE_GENESIS_PUBLISHED);
-    TD_ASSERT(td_addr_parse(&addr, PUBLISHED[index], strlen(PUBLISHED[index])) == TD_OK);
+    const enum td_error parsed = td_addr_parse(&addr, PUBLISHED[index], strlen(PUBLISHED[index]));
+    TD_ASSERT(parsed == TD_OK);
     return addr;
 }
 

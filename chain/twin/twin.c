@@ -23,10 +23,12 @@ const char *const NODE_TWIN_RISKS[] = {
 
 static void put_code(struct node_twin *t, const char *const *lines)
 {
-    for (size_t len = 0; *lines != NULL; lines++, t->creation_len += len)
-        TD_ASSERT(td_hex_decode(t->creation + t->creation_len,
-                                sizeof t->creation - WORD_BYTES - t->creation_len, &len,
-                                TD_HEX_BARE, *lines, strlen(*lines)) == TD_OK);
+    for (size_t len = 0; *lines != NULL; lines++, t->creation_len += len) {
+        const enum td_error decoded = td_hex_decode(
+            t->creation + t->creation_len, sizeof t->creation - WORD_BYTES - t->creation_len, &len,
+            TD_HEX_BARE, *lines, strlen(*lines));
+        TD_ASSERT(decoded == TD_OK);
+    }
 }
 
 void node_twin_of(struct node_twin *out, const struct td_addr *token)
@@ -61,7 +63,8 @@ struct td_addr node_twin_address(const struct td_addr *token)
     uint8_t preimage[1u + TD_ADDR_BYTES + 2u * WORD_BYTES] = {0xff}; /* EIP-1014 */
     struct td_hash hash;
     struct td_addr address;
-    TD_ASSERT(pthread_once(&once, hash_code) == 0);
+    const bool hashed = pthread_once(&once, hash_code) == 0;
+    TD_ASSERT(hashed);
     if (td_addr_is_zero(token))
         return ether_twin;
     struct td_keccak k = before_token;

@@ -60,8 +60,9 @@ bool bridge_try_ether(struct l1_session *s, struct l1_rpc *rpc, const struct td_
     char data[(size_t)2 * (L1_ABI_SELECTOR + NODE_ORDER_BYTES) + sizeof "0x"],
         params[sizeof data + 400u];
     json_t *answer;
-    TD_ASSERT(td_hex_encode(data, sizeof data, TD_HEX_PREFIXED, call->data.ptr, call->data.len) ==
-              TD_OK);
+    const enum td_error encoded =
+        td_hex_encode(data, sizeof data, TD_HEX_PREFIXED, call->data.ptr, call->data.len);
+    TD_ASSERT(encoded == TD_OK);
     td_addr_print(sender, from);
     td_addr_print(to, &call->to);
     td_quantity_print(value, &call->value);

@@ -105,7 +105,8 @@ static void send_payloads(struct bench_client *c, uint64_t count, uint64_t now_n
     for (; c->made < end && evbuffer_get_length(l->out) < UNSENT_BYTES_MAX; c->made++) {
         for (unsigned i = 1; i < BENCH_STAMP_AT; i++)
             c->payload[i] = (uint8_t)(c->made >> (8u * (i - 1u)));
-        TD_ASSERT(evbuffer_add(l->out, c->payload, c->plan->payload_bytes) == 0);
+        const bool added = evbuffer_add(l->out, c->payload, c->plan->payload_bytes) == 0;
+        TD_ASSERT(added);
     }
     c->made = end;
     (void)evbuffer_write(l->out, l->fd); /* the rest when it can; `receive` sees a broken one */

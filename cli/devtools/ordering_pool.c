@@ -59,7 +59,8 @@ static struct entry *entry_new(struct bench_pool *p, const struct td_hash *hash)
     struct entry *e = malloc(sizeof *e + p->entry_bytes);
     TD_ASSERT(e != NULL);
     *e = (struct entry){.hash = *hash};
-    TD_ASSERT(node_table_put(&p->entries, e));
+    const bool stored = node_table_put(&p->entries, e);
+    TD_ASSERT(stored);
     return e;
 }
 
@@ -146,7 +147,8 @@ static void hold(void *ctx, const struct td_hash *block, const struct td_hash *h
     struct block *b = malloc(sizeof *b + count * sizeof(struct entry *));
     TD_ASSERT(b != NULL);
     *b = (struct block){.hash = *block, .count = count};
-    TD_ASSERT(node_table_put(&p->blocks, b));
+    const bool stored = node_table_put(&p->blocks, b);
+    TD_ASSERT(stored);
     for (uint32_t i = 0; i < count; i++) {
         struct entry *e = look_up(p, &hashes[i]);
         b->entries[i] = e = e != NULL ? e : entry_new(p, &hashes[i]);

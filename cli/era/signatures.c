@@ -116,7 +116,9 @@ static void append_hex(char word[WORD_BYTES], const uint8_t *bytes, size_t count
     size_t len = strlen(word);
     if (len > 0)
         word[len++] = ',';
-    TD_ASSERT(td_hex_encode(word + len, WORD_BYTES - len, TD_HEX_PREFIXED, bytes, count) == TD_OK);
+    const enum td_error encoded =
+        td_hex_encode(word + len, WORD_BYTES - len, TD_HEX_PREFIXED, bytes, count);
+    TD_ASSERT(encoded == TD_OK);
 }
 
 static int sign_deadlines(struct era_session *s, char word[WORD_BYTES])

@@ -68,7 +68,9 @@ static int make_setup(struct prover_command *c, const char *path, const struct b
     const size_t len = plonk_setup_bytes(WRAP_LOG_ROWS);
     uint8_t *bytes = td_arena_get(work->arena, len, 1);
     node_cli_warn(&c->cli, c->err, FORGEABLE);
-    TD_ASSERT(bytes != NULL && plonk_setup_write(bytes, WRAP_LOG_ROWS, work));
+    TD_ASSERT(bytes != NULL);
+    const bool written = plonk_setup_write(bytes, WRAP_LOG_ROWS, work);
+    TD_ASSERT(written);
     return prover_write_new(&c->w, path, bytes, len);
 }
 

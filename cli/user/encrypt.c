@@ -243,7 +243,9 @@ static int enclose(struct encrypting *e, FILE *out, const struct td_secp *secp, 
     plan.terms.nonce = e->nonce;
     const size_t len = envelope_enclose(e->sealed, &(struct l1_signer){secp, &e->key, e->chain_id},
                                         &e->list, &plan, raw);
-    TD_ASSERT(td_hex_encode(e->text, sizeof e->text, TD_HEX_PREFIXED, e->sealed, len) == TD_OK);
+    const enum td_error encoded =
+        td_hex_encode(e->text, sizeof e->text, TD_HEX_PREFIXED, e->sealed, len);
+    TD_ASSERT(encoded == TD_OK);
     td_hash_print(hash, &tx.hash);
     if (e->cli.json)
         (void)fprintf(out, "{\"raw\":\"%s\",\"transactionHash\":\"%s\"}\n", e->text, hash);

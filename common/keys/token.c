@@ -421,8 +421,11 @@ static struct node_token *token_of(const char *uri)
         t = t->next;
     if (t == NULL) {
         t = calloc(1, sizeof *t);
-        TD_ASSERT(t != NULL && (t->text = strdup(uri)) != NULL);
-        TD_ASSERT((t->uri = p11_kit_uri_new()) != NULL && (t->secp = td_secp_new()) != NULL);
+        TD_ASSERT(t != NULL);
+        t->text = strdup(uri);
+        t->uri = p11_kit_uri_new();
+        t->secp = td_secp_new();
+        TD_ASSERT(t->text != NULL && t->uri != NULL && t->secp != NULL);
         pthread_mutex_init(&t->lock, NULL);
         t->base = (struct td_secp_token){.sign = sign_digest, .error = t->error};
         t->next = tokens;
@@ -514,7 +517,8 @@ void node_token_mark_refusals(struct node_token *t, const char *path)
     if (!begin_use(t))
         return;
     free(t->mark);
-    TD_ASSERT((t->mark = strdup(path)) != NULL);
+    t->mark = strdup(path);
+    TD_ASSERT(t->mark != NULL);
     pthread_mutex_unlock(&t->lock);
 }
 

@@ -68,7 +68,8 @@ void node_l1_dev_committee(struct node_l1_committee *out)
         uint8_t secret[32];
         struct td_pubkey unused;
         node_l1_dev_committee_key(secret, i);
-        TD_ASSERT(node_key_address(&out->members[i], &unused, secret));
+        const bool is_key = node_key_address(&out->members[i], &unused, secret);
+        TD_ASSERT(is_key);
     }
     qsort(out->members, out->count, sizeof out->members[0], compare);
 }

@@ -49,7 +49,8 @@ static struct td_bytes proof_of(struct abi_uint32_x9 *digest, struct td_bytes fi
 {
     struct td_p2_digest statement;
     struct wrap_file wrap;
-    TD_ASSERT(wrap_file_decode(&wrap, &statement, file));
+    const bool decoded = wrap_file_decode(&wrap, &statement, file);
+    TD_ASSERT(decoded);
     memcpy(digest, statement.e, sizeof statement.e);
     return td_bytes_of(file.ptr + offsetof(struct wrap_file, proof), sizeof wrap.proof);
 }

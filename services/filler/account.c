@@ -119,9 +119,10 @@ bool filler_read_funds(struct filler_worker *w, uint32_t offer)
     bool answered;
     /* For all transactions that can be in no block at once, each offering twice the price. */
     const struct td_wei price = td_wei_of_u64(w->at->txmgr.state.fee);
-    TD_ASSERT(td_wei_mul_u64(&funds->gas_reserve, &price,
-                             UINT64_C(2) * L1_OPEN_MAX * filler_gas_max(&w->draft.prices),
-                             0) == TD_OK);
+    const enum td_error multiplied =
+        td_wei_mul_u64(&funds->gas_reserve, &price,
+                       UINT64_C(2) * L1_OPEN_MAX * filler_gas_max(&w->draft.prices), 0);
+    TD_ASSERT(multiplied == TD_OK);
     if (!filler_read_balance(w, &(struct td_addr){{0}}, &f->base.account, &funds->ether, &answered))
         return false;
     w->draft.has_balance = true;

@@ -98,7 +98,8 @@ static int enable_faults(struct filler *f)
     free(genesis);
     if (code != NODE_EXIT_OK)
         return code;
-    TD_ASSERT((f->fault_base = event_base_new()) != NULL);
+    f->fault_base = event_base_new();
+    TD_ASSERT(f->fault_base != NULL);
     f->fault = node_fault_new(f->fault_base, f->base.cli->home);
     return f->fault != NULL
                ? NODE_EXIT_OK
@@ -336,7 +337,8 @@ static int run_round(struct filler *f)
         if (w->id == 0 || w->started || !f->l1.equipped)
             continue;
         filler_watch(f, w);
-        TD_ASSERT(pthread_create(&w->thread, NULL, filler_run_chain, w) == 0);
+        const bool started = pthread_create(&w->thread, NULL, filler_run_chain, w) == 0;
+        TD_ASSERT(started);
         w->started = true;
     }
     return code;
@@ -410,9 +412,10 @@ static void init_worker(struct filler *f, struct filler_worker *w, struct layer 
     pthread_condattr_t monotonic;
     w->f = f;
     w->at = at;
-    TD_ASSERT(pthread_condattr_init(&monotonic) == 0 &&
-              pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC) == 0 &&
-              pthread_cond_init(&w->wake, &monotonic) == 0);
+    const bool initialized = pthread_condattr_init(&monotonic) == 0 &&
+                             pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC) == 0 &&
+                             pthread_cond_init(&w->wake, &monotonic) == 0;
+    TD_ASSERT(initialized);
     pthread_condattr_destroy(&monotonic);
 }
 
@@ -440,7 +443,8 @@ int node_filler_run(const struct node_filler_options *options, const struct node
         return node_cli_fail(cli, err, NODE_EXIT_INTERNAL, "out of memory");
     multichain_init(&f->base, &FILLER, cli, err);
     filler_store_init(&f->store, cli);
-    TD_ASSERT(pthread_mutex_init(&f->lock, NULL) == 0);
+    const bool initialized = pthread_mutex_init(&f->lock, NULL) == 0;
+    TD_ASSERT(initialized);
     init_worker(f, &f->l1, &f->base.l1);
     for (uint32_t i = 0; i < f->base.count; i++) {
         init_worker(f, &f->chains[i], &f->chains[i].own);

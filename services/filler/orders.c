@@ -327,8 +327,10 @@ static bool consider(struct filler_worker *w, const struct filler_waiting *next)
                            /* l1_gas_limit adds a twelfth. */
                            .gas_max = filler_gas_max(&w->draft.prices) * 12u / 13u,
                            .data = td_bytes_of(calldata, writer.len)};
-    if (td_addr_is_zero(&c->order.token)) /* the source's thread has compared the two */
-        TD_ASSERT(td_wei_sub(&call.value, &c->order.amount, &c->order.fee) == TD_OK);
+    if (td_addr_is_zero(&c->order.token)) {
+        const enum td_error err = td_wei_sub(&call.value, &c->order.amount, &c->order.fee);
+        TD_ASSERT(err == TD_OK); /* the source's thread has compared the two */
+    }
     struct filler_fill fill = {
         .order = c->order, .tx = c->tx, .stored_s = filler_wall_s(), .id = c->id, .sending = true};
     enum filler_verdict verdict =

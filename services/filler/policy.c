@@ -145,7 +145,8 @@ enum filler_verdict filler_check_terms(const struct filler_candidate *candidate,
 static struct td_wei cost_of(uint64_t gas, uint64_t price)
 {
     struct td_wei cost = td_wei_of_u64(price);
-    TD_ASSERT(td_wei_mul_u64(&cost, &cost, gas, 0) == TD_OK); /* it has 128 bits at most */
+    const enum td_error multiplied = td_wei_mul_u64(&cost, &cost, gas, 0);
+    TD_ASSERT(multiplied == TD_OK); /* it has 128 bits at most */
     return cost;
 }
 

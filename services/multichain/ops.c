@@ -68,7 +68,9 @@ int multichain_ops_start(struct multichain_ops **out, struct multichain *m, cons
 {
     char host[256], why[160] = "it is not HOST:PORT";
     struct multichain_ops *ops = calloc(1, sizeof *ops);
-    TD_ASSERT(ops != NULL && (ops->base = event_base_new()) != NULL);
+    TD_ASSERT(ops != NULL);
+    ops->base = event_base_new();
+    TD_ASSERT(ops->base != NULL);
     struct node_http_options options = {.base = ops->base,
                                         .host = host,
                                         .max_conns = CONNECTIONS_MAX,
@@ -82,7 +84,8 @@ int multichain_ops_start(struct multichain_ops **out, struct multichain *m, cons
         return node_cli_fail(m->cli, m->err, NODE_EXIT_UNAVAILABLE, "--listen %.100s: %s", address,
                              why);
     }
-    TD_ASSERT(pthread_mutex_init(&ops->lock, NULL) == 0);
+    const bool initialized = pthread_mutex_init(&ops->lock, NULL) == 0;
+    TD_ASSERT(initialized);
     ops->m = m;
     ops->pages = pages;
     snprintf(ops->index, sizeof ops->index, "the %s serves %s%s/healthz and /metrics\n",
@@ -90,7 +93,8 @@ int multichain_ops_start(struct multichain_ops **out, struct multichain *m, cons
              pages.json_path != NULL ? ", " : "");
     (void)layer_fail(&m->l1, "not asked yet");
     multichain_ops_publish(ops);
-    TD_ASSERT(pthread_create(&ops->thread, NULL, serve, ops) == 0);
+    const bool started = pthread_create(&ops->thread, NULL, serve, ops) == 0;
+    TD_ASSERT(started);
     *out = ops;
     return NODE_EXIT_OK;
 }
@@ -147,7 +151,8 @@ static void replace(char **page, void (*put)(FILE *f, const void *ctx), const vo
     FILE *f = open_memstream(page, &len);
     TD_ASSERT(f != NULL);
     put(f, ctx);
-    TD_ASSERT(fclose(f) == 0); /* memory only */
+    const bool closed = fclose(f) == 0;
+    TD_ASSERT(closed); /* memory only */
 }
 
 void multichain_ops_publish(struct multichain_ops *ops)

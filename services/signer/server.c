@@ -246,8 +246,9 @@ static void on_opened(void *ctx, const uint8_t remote[P2P_NOISE_KEY_BYTES])
     struct session *c = ctx;
     const struct node_signer_server_options *o = &c->server->o;
     memcpy(c->id, remote, sizeof c->id);
-    TD_ASSERT(td_hex_encode(c->id_text, sizeof c->id_text, TD_HEX_BARE, c->id, sizeof c->id) ==
-              TD_OK);
+    const enum td_error encoded =
+        td_hex_encode(c->id_text, sizeof c->id_text, TD_HEX_BARE, c->id, sizeof c->id);
+    TD_ASSERT(encoded == TD_OK);
     for (size_t i = 0; i < o->node_count; i++)
         c->listed = c->listed || memcmp(o->nodes + i * sizeof c->id, remote, sizeof c->id) == 0;
 }

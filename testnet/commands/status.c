@@ -189,7 +189,8 @@ static json_t *contracts_of(const struct testnet *t)
     FILE *f = open_memstream(&text, &len);
     TD_ASSERT(f != NULL);
     node_l1_addresses_write(f, &at, true);
-    TD_ASSERT(fclose(f) == 0); /* memory only */
+    const bool closed = fclose(f) == 0;
+    TD_ASSERT(closed); /* memory only */
     json_t *contracts = json_loadb(text, len, 0, NULL);
     free(text);
     return contracts;

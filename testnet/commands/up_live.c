@@ -61,7 +61,8 @@ static void show_live(struct up *u, struct testnet_live *l, uint32_t turn)
         fputs("\n  ", f);
         testnet_live_l1(&u->net, f);
     }
-    TD_ASSERT(fclose(f) == 0); /* memory only */
+    const bool closed = fclose(f) == 0;
+    TD_ASSERT(closed); /* memory only */
     if (u->terminal) {
         fputs("\r\033[J", u->out);
         put_cut(u->out, text);

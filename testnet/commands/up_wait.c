@@ -79,7 +79,8 @@ static void show_deployment(struct up *u, const char *log)
     TD_ASSERT(f != NULL);
     fputs("… contracts: ", f);
     testnet_last_line(f, log);
-    TD_ASSERT(fclose(f) == 0); /* memory only */
+    const bool closed = fclose(f) == 0;
+    TD_ASSERT(closed); /* memory only */
     up_progress(u, text);
     free(text);
 }

@@ -101,7 +101,8 @@ static struct signature sign(const struct dev *d, const struct td_secp_key *key,
 {
     struct signature out;
     struct td_sig sig;
-    TD_ASSERT(td_secp_sign(d->secp, key, digest, &sig) == TD_OK); /* but for a chance of 2^-127 */
+    const enum td_error signing = td_secp_sign(d->secp, key, digest, &sig);
+    TD_ASSERT(signing == TD_OK); /* but for a chance of 2^-127 */
     memcpy(out.r, sig.b, sizeof out.r);
     memcpy(out.s, sig.b + sizeof out.r, sizeof out.s);
     out.v = out.s[0] >> 7;

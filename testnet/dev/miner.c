@@ -145,7 +145,8 @@ static enum td_error run_tx(struct run *r, const struct dev_tx *entry,
     struct exec_result *o = r->out;
     struct exec_tx tx;
     td_arena_reset(r->vm.arena);
-    TD_ASSERT(exec_tx_decode(&tx, r->vm.arena, entry->raw, 0) == EXEC_TX_OK);
+    const bool decoded = exec_tx_decode(&tx, r->vm.arena, entry->raw, 0) == EXEC_TX_OK;
+    TD_ASSERT(decoded);
     tx.sender = entry->sender;
     node_rpc_recover_authorities(&tx, r->d->secp);
     struct exec_tx_result *x = &o->txs[o->tx_count];

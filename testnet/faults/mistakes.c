@@ -64,7 +64,9 @@ static int write_new_key(const char *path)
     uint8_t secret[32];
     char hex[2u * sizeof secret + 1u];
     td_secret_random(secret, sizeof secret);
-    TD_ASSERT(td_hex_encode(hex, sizeof hex, TD_HEX_BARE, secret, sizeof secret) == TD_OK);
+    const enum td_error encoded =
+        td_hex_encode(hex, sizeof hex, TD_HEX_BARE, secret, sizeof secret);
+    TD_ASSERT(encoded == TD_OK);
     const struct td_bytes content = td_bytes_of_text(hex);
     return td_file_replace(path, 0600, &content, 1);
 }
@@ -92,10 +94,11 @@ static int write_new_keystore(const char *path, struct home h)
     if (password == NULL)
         return -1;
     td_secret_random(secret, sizeof secret);
-    TD_ASSERT(node_key_address(&address, NULL, secret) &&
-              node_keystore_encode(json, &len, secret, &address,
-                                   td_bytes_of(password, password_len),
-                                   NODE_SCRYPT_LOG_N_LIGHT) == TD_OK);
+    const bool encrypted =
+        node_key_address(&address, NULL, secret) &&
+        node_keystore_encode(json, &len, secret, &address, td_bytes_of(password, password_len),
+                             NODE_SCRYPT_LOG_N_LIGHT) == TD_OK;
+    TD_ASSERT(encrypted);
     free(password);
     const struct td_bytes content = td_bytes_of(json, len);
     return td_file_replace(path, 0600, &content, 1);

@@ -155,7 +155,9 @@ static int serve(struct gateway *g, FILE *err)
     int code = NODE_EXIT_OK;
     struct event_base *base = event_base_new();
     struct event *tick = base == NULL ? NULL : event_new(base, -1, EV_PERSIST, on_tick, g);
-    TD_ASSERT(tick != NULL && event_add(tick, &(struct timeval){.tv_usec = TICK_US}) == 0);
+    TD_ASSERT(tick != NULL);
+    const bool added = event_add(tick, &(struct timeval){.tv_usec = TICK_US}) == 0;
+    TD_ASSERT(added);
     signal(SIGPIPE, SIG_IGN);
     g->clock = td_clock_system();
     node_http_client_init(&g->l1, "127.0.0.1", testnet_l1_port(&g->net), TESTNET_L1_TIMEOUT_MS);

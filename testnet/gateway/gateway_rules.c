@@ -71,7 +71,8 @@ void gateway_rules_init(struct gateway_rules *out, const struct testnet_profile 
                                   .client = (enum gateway_client)(node % GATEWAY_CLIENTS)};
     for (const char *const *text = profile->faults; *text != NULL; text++) {
         struct testnet_fault f = {.kind = TESTNET_FAULT_L1};
-        TD_ASSERT(testnet_service_fault_parse(&f, *text));
+        const bool parsed = testnet_service_fault_parse(&f, *text);
+        TD_ASSERT(parsed);
         add_fault(out, &f);
     }
     for (uint32_t i = 0; i < faults->count; i++)

@@ -56,7 +56,8 @@ static void on_event(struct bufferevent *end, short what, void *other)
 
 static void pass(struct bufferevent *end, void *other)
 {
-    TD_ASSERT(bufferevent_write_buffer(other, bufferevent_get_input(end)) == 0);
+    const bool written = bufferevent_write_buffer(other, bufferevent_get_input(end)) == 0;
+    TD_ASSERT(written);
     if (evbuffer_get_length(bufferevent_get_output(other)) > BUFFERED_BYTES_MAX)
         bufferevent_disable(end, EV_READ);
 }
@@ -136,7 +137,9 @@ static _Noreturn void serve(int fd, pid_t parent)
         _exit(NODE_EXIT_INTERNAL);
     signal(SIGPIPE, SIG_IGN);
     struct event_base *base = event_base_new();
-    TD_ASSERT(base != NULL && evconnlistener_new(base, on_accept, NULL, 0, 0, fd) != NULL);
+    TD_ASSERT(base != NULL);
+    const bool listens = evconnlistener_new(base, on_accept, NULL, 0, 0, fd) != NULL;
+    TD_ASSERT(listens);
     _exit(event_base_dispatch(base));
 }
 
@@ -161,7 +164,8 @@ int testnet_door(FILE *out, FILE *err, int argc, char **argv)
         fprintf(err, "port %s: %s\n", argv[1], strerror(errno));
         return NODE_EXIT_UNAVAILABLE;
     }
-    TD_ASSERT(getrandom(&random, sizeof random, 0) == sizeof random);
+    const bool drawn = getrandom(&random, sizeof random, 0) == sizeof random;
+    TD_ASSERT(drawn);
     /* Above the usual address, and below that of broadcasts. */
     inside.sin_addr.s_addr = htonl(INADDR_LOOPBACK + 1u + random % (IN_CLASSA_HOST - 2u));
     memcpy(words, argv + 3, (size_t)(argc - 3) * sizeof *words);

@@ -47,7 +47,9 @@ static int replace(struct node_http_client *l1, const struct td_addr *verifier,
     uint8_t code[NODE_L1_MOCK_BYTES];
     node_l1_mock_code(code, key_hash);
     td_addr_print(address, verifier);
-    TD_ASSERT(td_hex_encode(hex, sizeof hex, TD_HEX_PREFIXED, code, sizeof code) == TD_OK);
+    const enum td_error encoded =
+        td_hex_encode(hex, sizeof hex, TD_HEX_PREFIXED, code, sizeof code);
+    TD_ASSERT(encoded == TD_OK);
     /* anvil has this method under Hardhat's name too. */
     const int result =
         testnet_rpc_do(l1, "hardhat_setCode", "[\"%s\",\"%s\"]", address, hex) &&

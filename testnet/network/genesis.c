@@ -35,7 +35,8 @@ static struct td_bytes text_of(const struct node_genesis *g)
     FILE *f = open_memstream(&text, &len);
     TD_ASSERT(f != NULL);
     const int failed = node_genesis_write(g, f);
-    TD_ASSERT(fclose(f) == 0 && failed == 0); /* memory only */
+    const bool closed = fclose(f) == 0;
+    TD_ASSERT(closed && failed == 0); /* memory only */
     return td_bytes_of(text, len);
 }
 
@@ -214,7 +215,8 @@ static void add_funded(struct node_genesis *g, const struct testnet *t, struct t
 {
     struct node_genesis_account account = {.addr = addr};
     struct td_wei balance = td_wei_of_u64(UINT64_C(10000000000000000000));
-    TD_ASSERT(td_wei_mul_u64(&balance, &balance, 1000, 0) == TD_OK); /* 10,000 ETH */
+    const enum td_error multiplied = td_wei_mul_u64(&balance, &balance, 1000, 0);
+    TD_ASSERT(multiplied == TD_OK); /* 10,000 ETH */
     memcpy(account.balance.w, balance.limb, sizeof account.balance.w);
     add_account(g, t, &account);
 }
@@ -258,7 +260,8 @@ static int make_payer(const struct testnet *t, const struct node_cli *cli, FILE 
     testnet_path(path, t, 0, TESTNET_PAYER_FILE);
     if (node_home_hex_key_new(path, secret, &why) != TD_OK)
         return node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "%s: %s", path, why.text);
-    TD_ASSERT(node_key_address(&payer, NULL, secret));
+    const bool is_key = node_key_address(&payer, NULL, secret);
+    TD_ASSERT(is_key);
     add_funded(g, t, payer);
     td_secret_wipe(secret, sizeof secret);
     return NODE_EXIT_OK;

@@ -64,7 +64,9 @@ static struct account *account_of(struct scenario_books *b, const char *address)
     struct account *a = &b->accounts[b->count];
     *a = (struct account){.got = td_wei_of_u64(0)};
     b->is_incomplete |= td_addr_parse(&a->address, address, strlen(address)) != TD_OK;
-    TD_ASSERT(json_object_set_new(b->places, address, json_integer((json_int_t)b->count++)) == 0);
+    const bool stored =
+        json_object_set_new(b->places, address, json_integer((json_int_t)b->count++)) == 0;
+    TD_ASSERT(stored);
     return a;
 }
 

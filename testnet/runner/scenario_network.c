@@ -190,7 +190,8 @@ int scenario_network_choose(struct scenario_run *r, bool is_virtual)
     TD_ASSERT(u->err != NULL);
     fill_options(r);
     int code = up_choose(u);
-    TD_ASSERT(fclose(u->err) == 0); /* memory only */
+    const bool closed = fclose(u->err) == 0;
+    TD_ASSERT(closed); /* memory only */
     u->err = r->err;
     code = report_complaint(r, code, complaint);
     free(complaint);

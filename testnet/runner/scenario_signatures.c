@@ -27,7 +27,9 @@ static bool take_file(json_t *contents, FILE *file, char line[LINE_BYTES])
         const char *before = json_string_value(json_object_get(contents, line));
         if (before != NULL && strcmp(before, content) != 0)
             return false;
-        TD_ASSERT(json_object_set_new_nocheck(contents, line, json_string_nocheck(content)) == 0);
+        const bool stored =
+            json_object_set_new_nocheck(contents, line, json_string_nocheck(content)) == 0;
+        TD_ASSERT(stored);
     }
     return true;
 }

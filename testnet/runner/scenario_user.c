@@ -137,8 +137,10 @@ static bool send_payment(struct user *u, struct node_http_client *node,
     (void)snprintf(params, sizeof params, "[\"%s\",\"pending\"]", u->address);
     if (!testnet_rpc_number(&transfer.nonce, node, "eth_getTransactionCount", params))
         return false;
-    TD_ASSERT(node_transfer_sign(raw, &len, &hash, u->secp, &u->key, &transfer) == TD_OK);
-    TD_ASSERT(td_hex_encode(hex, sizeof hex, TD_HEX_PREFIXED, raw, len) == TD_OK);
+    const enum td_error signing = node_transfer_sign(raw, &len, &hash, u->secp, &u->key, &transfer);
+    TD_ASSERT(signing == TD_OK);
+    const enum td_error encoded = td_hex_encode(hex, sizeof hex, TD_HEX_PREFIXED, raw, len);
+    TD_ASSERT(encoded == TD_OK);
     td_hash_print(hash_text, &hash);
     (void)snprintf(params, sizeof params, "[\"%s\"]", hex);
     json_t *answer = testnet_rpc_call(entrance, "eth_sendRawTransaction", params);
@@ -158,7 +160,9 @@ static bool pay(struct user *u)
         node_http_client_init(&node, "127.0.0.1", u->r->proxy.ports.http[any_node(u)], TIMEOUT_MS);
     }
     (void)snprintf(url, sizeof url, LOCAL_URL "/encrypted", u->r->proxy.ports.http[0]);
-    TD_ASSERT(node_http_client_open(&encrypted, url, TIMEOUT_MS, NODE_HTTP_BODY_MAX) == TD_OK);
+    const enum td_error opened =
+        node_http_client_open(&encrypted, url, TIMEOUT_MS, NODE_HTTP_BODY_MAX);
+    TD_ASSERT(opened == TD_OK);
     const bool has_paid =
         send_payment(u, &node, u->spec->does == SCENARIO_PAYS_ENCRYPTED ? &encrypted : &node,
                      hash) &&
@@ -179,7 +183,8 @@ static json_t *last_result(const struct user *u)
     TD_ASSERT(memory != NULL);
     scenario_user_path(log, u->r, u->index, "/log");
     testnet_last_line(memory, log);
-    TD_ASSERT(fclose(memory) == 0);
+    const bool closed = fclose(memory) == 0;
+    TD_ASSERT(closed);
     json_t *result = json_loads(line, 0, NULL);
     free(line);
     return result;

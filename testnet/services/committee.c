@@ -79,7 +79,9 @@ static int make_home(const struct testnet *t, const char *home, uint32_t member)
     uint8_t secret[32];
     size_t len;
     node_l1_dev_committee_key(secret, member);
-    TD_ASSERT(td_hex_encode(hex, sizeof hex, TD_HEX_BARE, secret, sizeof secret) == TD_OK);
+    const enum td_error encoded =
+        td_hex_encode(hex, sizeof hex, TD_HEX_BARE, secret, sizeof secret);
+    TD_ASSERT(encoded == TD_OK);
     testnet_path(path, t, 0, "genesis.json");
     uint8_t *bytes = td_file_read(path, GENESIS_BYTES_MAX, &len);
     const struct td_bytes genesis = td_bytes_of(bytes, len), key = td_bytes_of_text(hex);

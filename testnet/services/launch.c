@@ -26,7 +26,9 @@ void testnet_words_add(struct testnet_words *w, const char *format, ...)
     va_start(args, format);
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    TD_ASSERT(w->count < TESTNET_WORDS_MAX && (w->argv[w->count++] = strdup(text)) != NULL);
+    char *word = strdup(text);
+    TD_ASSERT(w->count < TESTNET_WORDS_MAX && word != NULL);
+    w->argv[w->count++] = word;
 }
 
 void testnet_words_free(struct testnet_words *w)
@@ -53,7 +55,8 @@ static struct td_addr account_of(struct td_hash *secret, const char *name)
     char text[64];
     struct td_addr address;
     td_keccak256(secret, text, (size_t)snprintf(text, sizeof text, "tandem development %s", name));
-    TD_ASSERT(node_key_address(&address, NULL, secret->b));
+    const bool is_key = node_key_address(&address, NULL, secret->b);
+    TD_ASSERT(is_key);
     return address;
 }
 
@@ -78,7 +81,9 @@ int testnet_service_provide(const struct testnet *t, const char *name)
                         (nonce > 0 || testnet_rpc_do(&l1, "hardhat_setBalance",
                                                      "[\"%s\",\"" L1_BALANCE "\"]", account));
     node_http_client_free(&l1);
-    TD_ASSERT(td_hex_encode(key, sizeof key, TD_HEX_BARE, secret.b, sizeof secret.b) == TD_OK);
+    const enum td_error encoded =
+        td_hex_encode(key, sizeof key, TD_HEX_BARE, secret.b, sizeof secret.b);
+    TD_ASSERT(encoded == TD_OK);
     const struct td_bytes content = td_bytes_of_text(key);
     (void)snprintf(path, sizeof path, "%.4050s/l1/%s", t->dir, name);
     errno = ECONNREFUSED;

@@ -134,8 +134,11 @@ static void set_variable(struct run *r, const char *name, size_t name_len, const
         w->argv[i] = w->argv[--w->count];
         w->argv[w->count] = NULL;
     }
-    if (value != NULL)
-        TD_ASSERT(asprintf(&w->argv[w->count++], "%.*s=%s", (int)name_len, name, value) > 0);
+    if (value != NULL) {
+        const bool printed =
+            asprintf(&w->argv[w->count++], "%.*s=%s", (int)name_len, name, value) > 0;
+        TD_ASSERT(printed);
+    }
 }
 
 static void set(struct run *r, const char *name, const char *value)
@@ -149,7 +152,9 @@ static char *search_path(void)
     char own[NODE_PATH_BYTES], *path;
     const char *given = getenv("PATH");
     (void)td_program_path(own, sizeof own, NULL);
-    TD_ASSERT(asprintf(&path, "%s:%s", given != NULL ? given : "/usr/bin:/bin", dirname(own)) > 0);
+    const bool printed =
+        asprintf(&path, "%s:%s", given != NULL ? given : "/usr/bin:/bin", dirname(own)) > 0;
+    TD_ASSERT(printed);
     return path;
 }
 

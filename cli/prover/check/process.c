@@ -27,7 +27,9 @@ void check_word(struct check_words *w, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    TD_ASSERT(w->count < CHECK_WORDS_MAX && vasprintf(&w->argv[w->count++], format, args) >= 0);
+    TD_ASSERT(w->count < CHECK_WORDS_MAX);
+    const bool printed = vasprintf(&w->argv[w->count++], format, args) >= 0;
+    TD_ASSERT(printed);
     va_end(args);
 }
 

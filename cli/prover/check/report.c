@@ -23,7 +23,8 @@ void check_say(const struct check *k, const char *format, ...)
 
 void check_record(const struct check *k, json_t *members)
 {
-    TD_ASSERT(json_object_update_new(k->figures, members) == 0);
+    const bool stored = json_object_update_new(k->figures, members) == 0;
+    TD_ASSERT(stored);
 }
 
 /* ---- results */

@@ -55,7 +55,9 @@ static void lose_abandoned_pages(const char *path, uint32_t inode)
 {
     struct stat about;
     const int fd = open(path, O_WRONLY | O_CLOEXEC);
-    TD_ASSERT(fd >= 0 && fstat(fd, &about) == 0);
+    TD_ASSERT(fd >= 0);
+    const bool found = fstat(fd, &about) == 0;
+    TD_ASSERT(found);
     for (uint32_t page = simk->inodes[inode].pages; page != 0;
          page = simk->pages[page].next_of_inode)
         if (simk->pages[page].is_abandoned)
