@@ -223,19 +223,10 @@ check-table: ## all rows with their last times; `make ROW` runs one, such as lin
 	@$(RUNNER) --table $(CAMPAIGNS)
 
 $(ROWS):
-	@$(RUNNER) --full $(if $(and $(OLD),$(filter upgrade,$@)),upgrade-0-1,$@)
-
-sanitize-build:
-	@$(RUNNER) --build-only sanitize
-
-checked-inputs:
-	@$(RUNNER) --build-only checked
-
-wrap-vectors:
-	@$(RUNNER) --build-only l1-wraps
+	@$(RUNNER) --full $@
 
 # Also where CI is set, since these need the plain kernels.
-release-check campaigns test-campaigns devices dist-job gpu gpu-kit gpu-emulated gpu-forecast machine-code: export GPU_CODE = all
+release-check campaigns devices dist-job gpu gpu-kit gpu-emulated gpu-forecast machine-code: export GPU_CODE = all
 
 # One simulated network: seven validators, ten minutes.
 sim: build

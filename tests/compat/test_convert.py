@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The databases that releases stored, converted to the page log and back. They keep their rows, and a node answers the
-same from each form. It takes one home of each release; with release 0.3 as OLD it takes all, and asks that too.
-Usage: test_convert.py TANDEM [OLD]"""
+same from each form. It takes one home of each release, or with --all every one.
+Usage: test_convert.py TANDEM [--all]"""
 import contextlib
 import json
 import shutil
@@ -16,7 +16,7 @@ from tools.lib import ports
 from tools.lib.process import FORM, Process, run
 from tools.lib.rpc import Client
 
-TANDEM, OLD = (*sys.argv[1:], None)[:2]
+TANDEM, ALL = sys.argv[1], "--all" in sys.argv
 KEEP = {FORM: "keep"}
 
 
@@ -45,7 +45,7 @@ def questions(ask):
 
 
 class Convert(unittest.TestCase):
-    def answers(self, binary, home, database):
+    def answers(self, home, database):
         """Of a follower without peers and L1, on a copy."""
         with scratch() as copy:
             others = shutil.ignore_patterns("l1", "da", "peers.txt", "*.mempool")
@@ -57,7 +57,7 @@ class Convert(unittest.TestCase):
             (copy / "keys").mkdir()
             secret(copy / "keys/transport.key", "11" * 32)
             ask = Client(f"http://{self.listening['rpc.http']}")
-            with Process(binary, "start", "--home", copy, "--node.role=follower", "--storage.min_free_bytes=0",
+            with Process(TANDEM, "start", "--home", copy, "--node.role=follower", "--storage.min_free_bytes=0",
                          *ports.flags(self.listening), env=KEEP) as node:
                 node.until("the node", lambda: ask.head() > 0, every=0.02)
                 self.asked = self.asked or questions(ask)
@@ -66,11 +66,11 @@ class Convert(unittest.TestCase):
     def there_and_back(self, home):
         database, backup, self.asked = home / "data/chain.db", home / "backup/chain.db", None
         backup.parent.mkdir()
-        wanted = {binary: self.answers(binary, home, database) for binary in (TANDEM, OLD) if binary}
+        wanted = self.answers(home, database)
         self.assertTrue(any(question[0] == "eth_getTransactionReceipt" for question in self.asked))
 
-        def db(*words, binary=TANDEM, code=0):
-            return run(binary, "db", *words, "--database", database, code=code).text()
+        def db(*words):
+            return run(TANDEM, "db", *words, "--database", database).text()
         with contextlib.closing(sqlite3.connect(database)) as stored:
             stored.execute("PRAGMA wal_checkpoint")  # some were killed
         before = contents(database)
@@ -81,9 +81,7 @@ class Convert(unittest.TestCase):
         converted = contents(database)
         self.assertEqual((converted["version"], converted["pages"]), (4, set()))
         db("check")
-        self.assertEqual(self.answers(TANDEM, home, database), wanted[TANDEM])
-        if OLD:
-            self.assertIn("newer program", db("check", binary=OLD, code=78))
+        self.assertEqual(self.answers(home, database), wanted)
 
         db("backup", backup)
         self.assertEqual(list(backup.parent.iterdir()), [backup])
@@ -94,19 +92,18 @@ class Convert(unittest.TestCase):
         self.assertEqual(after["version"], max(before["version"], 2))
         if before["version"] > 1:  # which is migrated
             self.assertEqual([table for table in before if before[table] != after[table]], [])
-        for binary in wanted:
-            db("check", binary=binary)
-            self.assertEqual(self.answers(binary, home, backup), wanted[binary])
+        db("check")
+        self.assertEqual(self.answers(home, backup), wanted)
 
     def test_there_and_back(self):
         self.nobody, self.listening = ports.free_port(), ports.listening()
         # Later releases stored converted databases, which test_networks.py opens.
-        archives = [sorted(one.rglob("*.tar.xz"))[0 if OLD else -1:] for one in FIXTURES.glob("release-0.[123]")]
+        archives = [sorted(one.rglob("*.tar.xz"))[0 if ALL else -1:] for one in FIXTURES.glob("release-0.[123]")]
         self.assertEqual(len(archives), 3)
         for path in sum(archives, []):
             with scratch() as folder, tarfile.open(path) as archive:
                 archive.extractall(folder)
-                for database in sorted(folder.glob("**/data/chain.db" if OLD else "*/n0/data/chain.db")):
+                for database in sorted(folder.glob("**/data/chain.db" if ALL else "*/n0/data/chain.db")):
                     with self.subTest(archive=str(path.relative_to(FIXTURES)), database=database.relative_to(folder)):
                         self.there_and_back(database.parents[1])
 

@@ -47,6 +47,11 @@ class Stored(Pair):
             for home in chain.dir.glob("n[0-9]"):
                 forget_ports(home, chain.base)
 
+    @classmethod
+    def kind(cls, release, name):
+        """For network() of tests/lib/walk.py."""
+        return lambda tandem, folder, **options: cls(tandem, name, folder, release, **options)
+
     def jobs(self) -> dict[int, str]:
         """Of both chains, by id: the release whose program follows W in the input."""
         releases = {struct.pack("<9I", *program_of(version)): release for release, version in GUESTS.items()}

@@ -1,4 +1,4 @@
-"""Stages in which a running network of release 0.2, 0.3 or 0.4 changes to this release."""
+"""Stages in which a network of an earlier release, running or stored, changes to this one."""
 import json
 import re
 
@@ -74,7 +74,7 @@ class Rehearsal:
         self.update(lambda config: config + "\n[upgrade]\nversion = 4\nheight = 1000000\n")
 
     def consent(self):
-        """In homes of release 0.3 or 0.4."""
+        """In homes of release 0.4."""
         self.update(lambda config: re.sub(r"(?m)^version = 3$", "version = 4", config))
 
     def await_raise(self):
@@ -94,7 +94,7 @@ class Rehearsal:
         self.net.other.contracts["council"] = self.net.contracts["council"]
         finalize(self.net.other, 1)
         check(self.net.other.l2("tandem_getProtocol")["protocolVersion"] == "0x2",
-              "the factory's chain is finalized at version 2, by release 0.2")
+              "the factory's chain is finalized at version 2")
 
     def escape_and_restart(self, version):
         """The validators stop, a user escapes with an ether in the batch `escaped`, and they start an era."""

@@ -17,9 +17,10 @@ PATHS = {"tandem": "the program", "old": "the program of the release that makes 
          "folder": "where the network and each command's output stay", "wrap_vectors": "the tests' forger of wraps"}
 
 
-def arguments(description, *paths, starts_geth=False, **flags) -> argparse.Namespace:
+def arguments(description, *paths, starts_geth=False, stored=False, **flags) -> argparse.Namespace:
     """`paths` name the positional arguments, by default only "tandem". `flags` are add_argument()'s options for each
-    further flag. The walk is skipped if a tool is missing. One that `starts_geth` itself can have it with "old"."""
+    further flag. The walk is skipped if a tool is missing. One that `starts_geth` itself can have it with "old". One
+    on a `stored` network cannot."""
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     for name in paths or ["tandem"]:
         parser.add_argument(name, type=lambda path: pathlib.Path(path).resolve(), help=PATHS.get(name))
@@ -29,7 +30,7 @@ def arguments(description, *paths, starts_geth=False, **flags) -> argparse.Names
     for name, settings in flags.items():
         parser.add_argument(name if "nargs" in settings else f"--{name}", **settings)
     options = parser.parse_intermixed_args()
-    if "old" in paths and options.l1 != "anvil" and not starts_geth:
+    if (stored or "old" in paths) and options.l1 != "anvil" and not starts_geth:
         parser.error("an earlier release makes this network, and cannot start geth; leave out --l1")
     skip_unless(ANVIL and FORGE and CAST, NO_FOUNDRY)
     skip_unless(GETH or options.l1 != "geth", NO_GETH)

@@ -210,7 +210,7 @@ class Targets(unittest.TestCase):
     def test_each_row_is_a_target(self):
         names = Table(ROOT).names()
         self.assertEqual(set(re.findall(r"--full (\S+)", self.make("-n", *names))), names)
-        self.assertLessEqual({"test-long", "test-campaigns", "upgrade", "lint", "exit-walk", "gpu-emulated"}, names)
+        self.assertLessEqual({"checked", "lint", "exit-walk", "gpu-emulated"}, names)
 
     def test_stale_keys_do_not_fail_the_check_that_comes_before_new_ones(self):
         for one in Table(ROOT).named(["checked"]):

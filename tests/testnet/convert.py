@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Two validators, of which one is converted to the page log, so that no block is attested unless both forms agree.
-While its log is cleaned it is backed up, checked and asked for a snapshot. With release 0.3 as OLD, that release makes
-the homes, reads the copies, and takes the node over once it is in rows again. Usage: convert.py TANDEM [OLD]"""
+While its log is cleaned it is backed up, checked and asked for a snapshot. Usage: convert.py TANDEM"""
 import concurrent.futures
 import os
 import re
@@ -15,7 +14,7 @@ from tests.lib.simulator import enter_simulator
 from tools.lib import abi, wallet
 from tools.lib.process import FORM, Process, run
 
-TANDEM, OLD = (*sys.argv[1:], None)[:2]
+TANDEM = sys.argv[1]
 os.environ.pop(FORM, None)  # this test chooses the forms
 ROWS, LOG = 0, 1
 # Called with (count, step, base), it writes the block's number to every step-th slot above base, and logs that number.
@@ -25,10 +24,10 @@ SLOTS, AT_ONCE = 3200, 200  # their pages fill more than a quarter of the smalle
 
 
 class Convert(unittest.TestCase):
-    def start(self, node, *options, binary=TANDEM):
+    def start(self, node, *options):
         home = self.net.home(node)
         self.nodes[node] = self.net.enter_context(Process(
-            binary, "start", "--home", home, "--storage.cache_bytes=1MiB", "--storage.archive=true", *options,
+            TANDEM, "start", "--home", home, "--storage.cache_bytes=1MiB", "--storage.archive=true", *options,
             log=home / "log"))
         self.nodes[node].until("it answers", lambda: self.net.head(node) >= 0)
 
@@ -81,13 +80,13 @@ class Convert(unittest.TestCase):
             copying.result()
         for backup in backups:
             home = backup.with_suffix(".home")
-            run(OLD or TANDEM, "db", "check", "--database", backup)
-            run(OLD or TANDEM, "init", "--home", home, "--genesis", self.net.home() / "genesis.json")
-            run(OLD or TANDEM, "snapshot", "load", "--home", home, backup.with_suffix(".snap"))
+            run(TANDEM, "db", "check", "--database", backup)
+            run(TANDEM, "init", "--home", home, "--genesis", self.net.home() / "genesis.json")
+            run(TANDEM, "snapshot", "load", "--home", home, backup.with_suffix(".snap"))
         return backups[-1]
 
     def test_a_converted_validator(self):
-        self.net = net = self.enterContext(Network(OLD or TANDEM))
+        self.net = net = self.enterContext(Network(TANDEM))
         self.nodes, self.receipts, self.key = {}, [], wallet.Key(wallet.FIRST_KEY)
         net.make_homes("-n", 2, "--block-interval", 20, "--epoch-length", 1 << 16)
         data = net.home(LOG) / "data"
@@ -126,7 +125,7 @@ class Convert(unittest.TestCase):
         self.assertIn("a conversion has not ended", self.tandem("doctor", code=None))
         self.tandem("db", "convert", "--to", "rows")
         self.assertEqual(list(data.glob("chain.db.pages*")), [])
-        self.start(LOG, binary=OLD or TANDEM)
+        self.start(LOG)
         self.agree()
         self.assertEqual(self.nodes[LOG].stop(), 0)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""An operator types docs/operate/run-a-validator.md, on a chain that release 0.4 has founded on geth.
+"""An operator types docs/operate/run-a-validator.md, on a chain that release 0.5 has founded on geth.
 
     node   standby   signer   relay0   relay1 ── bridge ── four founders, geth, Prometheus
 
@@ -129,7 +129,7 @@ class Walk(Settlement):
 
     # ---- stages
 
-    def release_0_4_founds_the_chain(self):
+    def release_0_5_founds_the_chain(self):
         chain = self.founded
         nodes = [chain.add(8645, peer_host=FOUNDERS) for _ in range(4)]
         chain.found(dict.fromkeys(nodes, FOUNDER_ETHER), [], GENESIS, "--back")
@@ -145,7 +145,7 @@ class Walk(Settlement):
             shutil.copy(chain.folder / "genesis.json", machine.folder)
             machine.env["SAFE"] = self.safe.address
         wait_for("a key list", lambda: nodes[0].rpc.head() > 0 and not nodes[0].rpc.refusal("tandem_getEnvelopeKeys"))
-        passed("four validators of release 0.4 make blocks, and offer encryption")
+        passed("four validators of release 0.5 make blocks, and offer encryption")
 
     def the_operator_sets_up(self):
         node, signer = self.node, self.signer
@@ -244,7 +244,7 @@ class Walk(Settlement):
                 node.start(daemon)
             until(f"{node.name} signs", lambda: node.status()["duty"]["state"] == "signing", ignore=OSError)
         check(not any(one["evidence"] for one in self.founded.nodes[0].status()["validators"]), "nobody signed twice")
-        passed("each founder has gone from release 0.4 to this one, in turn")
+        passed("each founder has gone from release 0.5 to this one, in turn")
 
     def the_safe_claims(self):
         node, rpc = self.node, self.founded.nodes[0].rpc
@@ -289,7 +289,7 @@ def main():
                 folder / "l1.cfg", f"listen l1\n bind {GATEWAY}:8545\n server geth {l1.url.removeprefix('http://')}\n"):
             walk = Walk(options, folder, chain)
             try:
-                play(walk.release_0_4_founds_the_chain, walk.the_operator_sets_up, walk.the_safe_joins,
+                play(walk.release_0_5_founds_the_chain, walk.the_operator_sets_up, walk.the_safe_joins,
                      walk.a_standby_and_prometheus, walk.a_relay_dies, walk.the_node_loses_its_peers,
                      walk.the_token_is_pulled, walk.the_founders_upgrade, walk.the_safe_claims, walk.the_safe_leaves)
             except (SystemExit, AssertionError):

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Two running chains of release 0.2 get this release's contracts. One raises to protocol version 4, falls back to
-version 2 by an escape, and raises again; the factory's chain goes on with the old program."""
+"""The stored chains of release 0.2 get this release's contracts. One raises to protocol version 4, falls back to
+version 2 by an escape, and raises again; the factory's chain stays at version 2."""
 from tests.lib.bridge import claim, fees_paid
 from tests.lib.counted import check
 from tests.lib.governance import as_timelock, govern
 from tests.lib.proofs import finalize
-from tests.lib.two_chains import Pair
+from tests.lib.stored import Stored
 from tests.lib.upgrades import Rehearsal
 from tests.lib.validators import start_era
 from tests.lib.walk import arguments, network, play
@@ -46,9 +46,9 @@ class Walk(Rehearsal):
 
 
 def main():
-    options = arguments(__doc__, "old", "tandem")
-    with network(options, Pair) as net:
-        net.begin("--prover", "cpu", "--second-profile", "single", waits=True)  # release 0.2 has no --no-wait
+    options = arguments(__doc__, stored=True)
+    with network(options, Stored.kind("0.2", "rollup")) as net:
+        net.resume()
         walk = Walk(net, options.tandem)
         play(walk.separate_provers, walk.list_versions, walk.install, walk.raise_version, walk.finalize_other,
              walk.fall_back, walk.raise_again, walk.check_rewards, walk.check_rebuild, walk.restart_at_version_4,

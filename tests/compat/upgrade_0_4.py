@@ -1,26 +1,19 @@
 #!/usr/bin/env python3
-"""Two running chains of release 0.4 get this release's guest on L1. The factory's chain goes on with the old program.
-The other is updated and raises to protocol version 4, falls back to version 3 by an escape, and raises again. One proof
-spans both versions and pays a withdrawal. Then come an escape at version 4, a rebuild from L1 and a new era, and three
-libraries recompute the blocks' hashes."""
-import os
-import re
-
-from testnet.l1.geth.geth import GETH
+"""The stored chains of release 0.4 get this release's guest on L1. The factory's chain stays at protocol version 3. The
+other raises to version 4, falls back to version 3 by an escape, and raises again. One proof spans both versions and
+pays a withdrawal. Then come an escape at version 4, a rebuild from L1 and a new era, and three libraries recompute the
+blocks' hashes."""
 from tests.lib import hashes
 from tests.lib.anvil import cast
-from tests.lib.blocks import write_witness
 from tests.lib.bridge import claim, collect, deposit, withdraw
 from tests.lib.counted import check, expect, passed
 from tests.lib.governance import as_timelock, upgrade_contracts
 from tests.lib.network import SETTLE
 from tests.lib.proofs import NO_PROVER, finalize, plan, planner
-from tests.lib.two_chains import Pair
+from tests.lib.stored import Stored
 from tests.lib.upgrades import Rehearsal
 from tests.lib.walk import arguments, network, play
 from tools.lib.abi import BATCH_FIELDS, ETHER
-from tools.lib.process import run
-from tools.lib.waiting import wait_for
 from tools.lib.wallet import FRIEND, PAYEE
 
 OLD_ENTRY, NEW_ENTRY = 2, 3  # of the verifier hub
@@ -35,24 +28,6 @@ class Walk(Rehearsal):
         self.net.restart_node(node)
         self.net.restart_settle(node, NO_PROVER)
 
-    def share_jobs(self):
-        """Release 0.4's worker takes the oldest job that it may."""
-        net, home = self.net, self.net.folder / "jobs"
-        home.mkdir()
-        write_witness(net.tandem, home / "run", 1)
-        batch = net.tandem, "prover", "batch", home / "run", "--home", home
-        new, old = (re.match(r"job \d+", run(*batch, *flags).stdout)[0] for flags in ([], ["--guest", "0.4"]))
-        worker = net.other.start("prover", "work", "--home", home)
-        worker.says(rf"{old}\b")
-        worker.stop()
-        check(not re.search(rf"{new}\b", worker.text()),
-              "a worker of release 0.4 leaves the new guest's jobs to others")
-
-    def begin_withdrawal(self):
-        self.pay_backing()
-        wait_for("version 3", lambda: self.net.protocol() == self.net.other.protocol() == 3)
-        self.withdrawal = withdraw(self.user, "1ether", "--to", FRIEND)
-
     def list_version_4(self):
         net, kept = self.net, dict(self.net.contracts)
         assert "L1 does not list upgrade.version" in net.run_at(0, "l1", "verify", "--upgrade.version=4").text()
@@ -62,7 +37,6 @@ class Walk(Rehearsal):
             expect([call["function"].split("(")[0] for call in operation["calls"]],
                    ["add", "setVersion", "upgradeAndCall", "switchRewards", "releaseHub"], "its calls")
         upgrade_contracts(net, meanwhile=check_calls)
-        net.other.run_at(0, "l1", "verify", code=1).says("entry 3 of the hub has other keys")
         expect({name for name in kept if net.contracts[name] != kept[name]}, {"factory", "rewards"}, "what is replaced")
         check([net.read("council", "entryOf(uint64)", version) for version in (2, 3, 4)] ==
               [OLD_ENTRY, OLD_ENTRY, NEW_ENTRY], "one operation has added an entry, and listed it for version 4")
@@ -70,7 +44,7 @@ class Walk(Rehearsal):
     def finalize_other(self):
         finalize(self.net.other, self.net.other.height())
         self.net.other.restart_settle(0, NO_PROVER)
-        check(self.net.other.protocol() == 3, "the factory's chain is finalized at version 3, by release 0.4")
+        check(self.net.other.protocol() == 3, "the factory's chain is finalized at version 3")
 
     def stay_at_version_3(self):
         net = self.net
@@ -79,7 +53,7 @@ class Walk(Rehearsal):
         with planner(net, 0):
             expect(net.replaced["services", SETTLE].says(r"guest chosen.* release=(\S+)")[1], "0.3", "the guest")
             finalize(net, plans=True, batches=batches)
-        collect(self.user, self.withdrawal, ETHER)
+        collect(net.accounts[1], net.expected["withdrawal"], 2 * ETHER)
         states = [net.node_status(node)["protocol"] for node in self.nodes]
         check(states == [{"version": 3, "ready": False, "waits": None}] * len(self.nodes),
               "the homes of release 0.4 stay at version 3, and its guest has proven a withdrawal")
@@ -140,21 +114,18 @@ class Walk(Rehearsal):
     def check_other(self):
         other = self.net.other
         other.await_commit(other.height())
-        check(other.protocol() == 3, "the factory's chain still commits with release 0.4")
+        check(other.protocol() == 3, "the factory's chain still commits at version 3")
 
 
 def main():
-    options = arguments(__doc__, "old", "tandem", starts_geth=True)
+    options = arguments(__doc__, stored=True)
     hashes.install()
-    if options.l1 == "geth":  # of which release 0.4 has none in its own tree
-        os.environ["GETH"] = str(GETH)
-    with network(options, Pair) as net:
-        net.begin("--prover", "cpu", "--second-profile", "single", "--filler", "off",
-                  *([] if net.proves else ["--block-interval", 250]), waits=True)
+    with network(options, Stored.kind("0.4", "volition")) as net:
+        net.resume()
         walk = Walk(net, options.tandem)
-        play(walk.share_jobs, walk.separate_provers, walk.begin_withdrawal, walk.list_version_4, walk.finalize_other,
-             walk.stay_at_version_3, walk.refuse_the_old_entry, walk.await_version_4, walk.fall_back,
-             walk.use_version_4, walk.prove_both_versions, walk.check_hashes, walk.escape_at_version_4,
+        play(walk.separate_provers, walk.list_version_4, walk.finalize_other, walk.stay_at_version_3,
+             walk.refuse_the_old_entry, walk.await_version_4, walk.fall_back, walk.use_version_4,
+             walk.prove_both_versions, walk.check_hashes, walk.escape_at_version_4,
              walk.check_rebuild, walk.check_hashes, walk.check_other)
 
 
