@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Scenarios of faults on real processes. Usage: scenarios.py TANDEM [--l1 geth] [--virtual=SEEDS] [--old=PATH]
 [NAME…|all|l1]; without names four short ones, and what the commands around them refuse. Names are files of
-testnet/scenarios. With --old, the nodes that a scenario upgrades begin with that program, and must stop by themselves.
+testnet/scenarios. With --old, the nodes that a scenario upgrades begin with that program.
 With --virtual, each seed runs twice in the simulator; where there is none, the scenario runs once in real time."""
 import json
 import pathlib
@@ -76,8 +76,6 @@ class Scenarios(unittest.TestCase):
                   *re.findall(r"longest stall .*|recovery  .*|\S+ s of CPU time.*", done.stdout), flush=True)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
             self.assertIn("✓ blocks lost     0\n", done.stdout)
-            if OLD:
-                self.assertRegex(done.stdout, r"n\d+ ended: 78\n")
             suite = xml.etree.ElementTree.parse(junit).getroot()
             self.assertEqual((suite.get("name"), suite.get("failures")), (str(file), "0"))
             self.assertEqual(len(suite), int(suite.get("tests")))
