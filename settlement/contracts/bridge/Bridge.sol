@@ -6,9 +6,11 @@ import {IERC20} from "@openzeppelin/contracts/token/ERC20/IERC20.sol";
 import {SafeERC20} from "@openzeppelin/contracts/token/ERC20/utils/SafeERC20.sol";
 import {LowLevelCall} from "@openzeppelin/contracts/utils/LowLevelCall.sol";
 import {ReentrancyGuardTransient} from "@openzeppelin/contracts/utils/ReentrancyGuardTransient.sol";
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 import {BatchLib} from "../chain/BatchLib.sol";
 import {IChain} from "../chain/IChain.sol";
 import {IChainCouncil} from "../chain/IPeers.sol";
+import {IRewards} from "../chain/IRewards.sol";
 import {MessageHub} from "../chain/MessageHub.sol";
 import {Entry, IBridge, Message} from "./IBridge.sol";
 import {L2Bridge, TOKEN_MESSAGE} from "./L2Bridge.sol";
@@ -16,11 +18,6 @@ import {L2Code} from "./L2Code.sol";
 import {Metadata} from "./L2Token.sol";
 import {TokenMetadata} from "./TokenMetadata.sol";
 import {Transfer, Transfers, createdBy} from "./Transfer.sol";
-
-/// What the bridge calls on a rewards contract. Those of releases up to 0.5 lack it, so no chain returns to one.
-interface IRewardsSuccessor {
-    function takeOver(uint64 chainId, address previous) external;
-}
 
 /// @title Holds the ether and tokens of all chains: see IBridge
 /// @notice Stands behind a TransparentUpgradeableProxy, whose admin is the timelock.
@@ -99,7 +96,7 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     /// @inheritdoc IBridge
     function payIn(uint64 chainId) external payable nonReentrant {
         Rollup storage rollup = _declared(chainId);
-        uint256 amount = msg.value < rollup.unbacked ? msg.value : rollup.unbacked;
+        uint256 amount = Math.min(msg.value, rollup.unbacked);
         rollup.unbacked -= amount;
         if (rollup.unbacked == 0) rollup.awaitsBacking = false;
         balance[chainId][ETHER] += amount;
@@ -110,17 +107,13 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     /// @inheritdoc IBridge
     /// @dev Needs no guard: it calls nobody, and no other function measures the bridge's ether.
     function credit(uint64 chainId) external payable {
-        _requireTakesFunds(_credit(chainId));
+        creditMigrated(chainId);
+        _requireTakesFunds(_rollups[chainId]);
     }
 
     /// @notice For the chain's contract: the ether that it held under release 0.1, which is on L2 already.
-    function creditMigrated(uint64 chainId) external payable {
-        _credit(chainId);
-    }
-
-    function _credit(uint64 chainId) private returns (Rollup storage rollup) {
-        rollup = _declared(chainId);
-        if (msg.sender != address(rollup.chain)) revert WrongCaller();
+    function creditMigrated(uint64 chainId) public payable {
+        if (msg.sender != address(_declared(chainId).chain)) revert WrongCaller();
         balance[chainId][ETHER] += msg.value;
     }
 
@@ -135,11 +128,10 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     /// one in this call. What that one owes stays payable there.
     function switchRewards(uint64 chainId, address successor) external nonReentrant {
         if (msg.sender != governor) revert WrongCaller();
-        Rollup storage rollup = _declared(chainId);
-        address previous = rollup.rewards;
-        rollup.rewards = successor;
+        address previous = _declared(chainId).rewards;
+        _rollups[chainId].rewards = successor;
         emit RewardsSwitched(chainId, previous, successor);
-        IRewardsSuccessor(successor).takeOver(chainId, previous);
+        IRewards(successor).takeOver(chainId, IRewards(previous));
     }
 
     // ---- tokens in
@@ -158,13 +150,16 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     }
 
     function _create(IChain chain, bytes memory code, uint256 budget) private returns (uint64 index, uint256 fee) {
-        return _submit(chain, SPEND, address(0), 0, CREATION_GAS, abi.encodePacked(uint256(0), true, code), budget);
+        bytes memory data = abi.encodePacked(uint256(0), true, code);
+        fee = chain.entryFee(SPEND, CREATION_GAS, data.length);
+        index = chain.submit{value: Math.min(budget, fee)}(SPEND, address(0), 0, CREATION_GAS, data);
     }
 
     /// @inheritdoc IBridge
     function upgradeL2Bridge(uint64 chainId, address implementation, bytes32 codehash) external payable nonReentrant {
         if (msg.sender != governor) revert WrongCaller();
-        _call(chainId, 0, DEPOSIT_GAS, abi.encodeCall(L2Bridge.upgrade, (implementation, codehash)));
+        bytes memory call = abi.encodeCall(L2Bridge.upgrade, (implementation, codehash));
+        _call(_withL2Bridge(chainId), SPEND, 0, DEPOSIT_GAS, call);
     }
 
     /// @inheritdoc IBridge
@@ -181,42 +176,26 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
         balance[chainId][token] += amount;
         bytes memory call =
             abi.encodeCall(L2Bridge.finalizeDeposit, (token, msg.sender, to, amount, TokenMetadata.read(token)));
-        uint256 fee;
-        (index, fee) = _submit(chain, REFUNDABLE, l2Bridge(), 0, DEPOSIT_GAS, call, msg.value);
-        _returnChange(fee);
+        index = _call(chain, REFUNDABLE, 0, DEPOSIT_GAS, call);
         emit TokenDeposited(chainId, token, msg.sender, to, amount, index);
     }
 
     /// Returns what arrived, which is less than `amount` if the token charges a fee.
-    function _take(address token, uint256 amount) private returns (uint256) {
+    function _take(address token, uint256 amount) private returns (uint256 arrived) {
         if (token.code.length == 0) revert NotAToken();
         uint256 held = IERC20(token).balanceOf(address(this));
         IERC20(token).safeTransferFrom(msg.sender, address(this), amount);
-        uint256 holds = IERC20(token).balanceOf(address(this));
-        if (holds <= held) revert NothingDeposited();
-        return holds - held;
+        arrived = Math.saturatingSub(IERC20(token).balanceOf(address(this)), held);
+        if (arrived == 0) revert NothingDeposited();
     }
 
-    /// A call of a chain's L2 bridge, at the caller's cost. `mint` is the bridge's ether, which the chain credits.
-    function _call(uint64 chainId, uint256 mint, uint64 gasLimit, bytes memory call) private returns (uint64 index) {
-        bytes memory data = abi.encodePacked(mint, false, call);
-        uint256 fee;
-        (index, fee) = _submit(_withL2Bridge(chainId), SPEND, l2Bridge(), mint, gasLimit, data, msg.value);
+    /// A call of a chain's L2 bridge, at the caller's cost: too little makes the chain revert with the fee that it
+    /// wants. `mint` is the bridge's ether, which the chain credits.
+    function _call(IChain to, uint8 kind, uint256 mint, uint64 gas, bytes memory data) private returns (uint64 index) {
+        if (kind == SPEND) data = abi.encodePacked(mint, false, data);
+        uint256 fee = to.entryFee(kind, gas, data.length);
+        index = to.submit{value: mint + Math.min(msg.value, fee)}(kind, l2Bridge(), mint, gas, data);
         _returnChange(fee);
-    }
-
-    /// `budget` of the caller's ether pays the fee. Too little makes the chain revert with the amount that it wants.
-    function _submit(
-        IChain chain,
-        uint8 kind,
-        address to,
-        uint256 mint,
-        uint64 gasLimit,
-        bytes memory data,
-        uint256 budget
-    ) private returns (uint64 index, uint256 fee) {
-        fee = chain.entryFee(kind, gasLimit, data.length);
-        index = chain.submit{value: mint + (budget < fee ? budget : fee)}(kind, to, mint, gasLimit, data);
     }
 
     function _returnChange(uint256 used) private {
@@ -227,18 +206,16 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
 
     /// @inheritdoc IBridge
     function introduce(Message calldata m) external {
-        if (m.sender != l2Bridge() || m.payload.length != 1 || m.payload[0] != Transfers.INTRODUCTION) {
-            revert NotAnIntroduction();
-        }
+        bool introduces = m.payload.length == 1 && m.payload[0] == Transfers.INTRODUCTION;
+        if (m.sender != l2Bridge() || !introduces) revert NotAnIntroduction();
         _requireFinal(m);
         _introduce(m.chainId);
     }
 
     function _introduce(uint64 chainId) private {
-        Rollup storage rollup = _rollups[chainId];
-        if (rollup.introduced) return;
-        if (!rollup.hasL2Bridge) revert NoL2Bridge();
-        rollup.introduced = true;
+        if (_rollups[chainId].introduced) return;
+        if (!_rollups[chainId].hasL2Bridge) revert NoL2Bridge();
+        _rollups[chainId].introduced = true;
         emit Introduced(chainId);
     }
 
@@ -247,8 +224,8 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
         _requireRoute(chainId, destination);
         _requireTakesFunds(_rollups[chainId]);
         _requireTakesFunds(_rollups[destination]);
-        uint64 index = _call(chainId, 0, DEPOSIT_GAS, abi.encodeCall(L2Bridge.announce, (destination)));
-        emit AnnouncementRequested(chainId, destination, index);
+        bytes memory call = abi.encodeCall(L2Bridge.announce, (destination));
+        emit AnnouncementRequested(chainId, destination, _call(_withL2Bridge(chainId), SPEND, 0, DEPOSIT_GAS, call));
     }
 
     /// @inheritdoc IBridge
@@ -260,16 +237,19 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
         _requireRoute(source, t.destination);
         // So that a return can come back.
         _introduce(source);
-        (uint256 total, uint256 moved) = _move(source, t);
-        Metadata memory metadata;
-        if (t.token != ETHER) {
-            // Otherwise a broken chain could fix the metadata of a token that does not exist yet.
-            if (total == 0) revert NotATransfer();
-            metadata = TokenMetadata.read(t.token);
-        }
+        _requireBacked(source);
+        _requireBacked(t.destination);
+        uint256 moved = Math.saturatingSub(t.total, relayed[source][t.destination][t.token]);
+        uint256 total = relayed[source][t.destination][t.token] += moved;
+        _debit(source, t.token, moved);
+        // The destination's contract credits ether when the request mints it.
+        if (t.token != ETHER) balance[t.destination][t.token] += moved;
+        // Otherwise a broken chain could fix the metadata of a token that does not exist yet.
+        if (t.token != ETHER && total == 0) revert NotATransfer();
+        Metadata memory metadata = t.token == ETHER ? Metadata(0, 0, 0) : TokenMetadata.read(t.token);
         bytes memory call =
             abi.encodeCall(L2Bridge.finalizeRelay, (source, t.token, total, metadata, _roots(source, batches)));
-        uint64 index = _call(t.destination, t.token == ETHER ? moved : 0, RELAY_GAS, call);
+        uint64 index = _call(_withL2Bridge(t.destination), SPEND, t.token == ETHER ? moved : 0, RELAY_GAS, call);
         emit Relayed(source, t.destination, t.token, total, moved, index);
     }
 
@@ -278,28 +258,15 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
         if (!_declared(destination).introduced) revert NotIntroduced();
     }
 
-    /// The destination's contract credits ether when the request mints it.
-    function _move(uint64 source, Transfer memory t) private returns (uint256 total, uint256 moved) {
-        _requireBacked(source);
-        _requireBacked(t.destination);
-        total = relayed[source][t.destination][t.token];
-        if (t.total > total) (total, moved) = (t.total, t.total - total);
-        relayed[source][t.destination][t.token] = total;
-        _debit(source, t.token, moved);
-        if (t.token != ETHER) balance[t.destination][t.token] += moved;
-    }
-
     function _roots(uint64 source, uint64[] calldata batches) private view returns (bytes memory records) {
         if (batches.length > ROOTS_MAX) revert TooManyRoots();
         records = new bytes(batches.length * Transfers.ROOT_BYTES);
         for (uint256 i = 0; i < batches.length; ++i) {
-            uint64 batch = batches[i];
-            bytes32 root = messageHub.roots(source, batch);
+            (uint64 batch, bytes32 root) = (batches[i], messageHub.roots(source, batches[i]));
             if (root == 0) revert RootNotFinal(batch);
             assembly ("memory-safe") {
-                let record := add(add(records, 32), mul(i, 40))
-                mstore(record, shl(192, batch))
-                mstore(add(record, 8), root)
+                mstore(add(add(records, 32), mul(i, 40)), shl(192, batch))
+                mstore(add(add(records, 40), mul(i, 40)), root)
             }
         }
     }
@@ -308,8 +275,7 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
 
     /// @inheritdoc IBridge
     function withdraw(Message calldata message) external {
-        Payment memory payment = _withdrawal(message);
-        _claim(message, payment, payment.recipient);
+        _claim(message, _withdrawal(message));
     }
 
     /// @inheritdoc IBridge
@@ -319,8 +285,7 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
 
     /// @inheritdoc IBridge
     function claimFailed(Message calldata message, Entry calldata entry) external {
-        Payment memory payment = _refund(message, entry);
-        _claim(message, payment, payment.recipient);
+        _claim(message, _refund(message, entry));
     }
 
     /// @inheritdoc IBridge
@@ -333,22 +298,20 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
         if (message.sender == SYSTEM_BRIDGE && p.length == 53 && p[0] == ETHER_MESSAGE) {
             return Payment(ETHER, address(bytes20(p[1:21])), uint256(bytes32(p[21:])));
         }
-        if (message.sender == l2Bridge() && p.length == 73 && p[0] == TOKEN_MESSAGE) {
-            address token = address(bytes20(p[1:21]));
-            if (token != ETHER) return Payment(token, address(bytes20(p[21:41])), uint256(bytes32(p[41:])));
-        }
-        revert NotAWithdrawal();
+        bool isToken = p.length == 73 && p[0] == TOKEN_MESSAGE && address(bytes20(p[1:21])) != ETHER;
+        if (message.sender != l2Bridge() || !isToken) revert NotAWithdrawal();
+        return Payment(address(bytes20(p[1:21])), address(bytes20(p[21:41])), uint256(bytes32(p[41:])));
     }
 
-    function _refund(Message calldata message, Entry calldata e) private view returns (Payment memory) {
-        bytes32 hash = BatchLib.entry(
-            message.chainId, e.index, e.kind, e.sender, e.to, e.value, e.gasLimit, keccak256(e.data), e.l1Block
-        );
-        if (
-            message.sender != SYSTEM_BRIDGE
-                || keccak256(message.payload) != keccak256(abi.encodePacked(FAILURE_MESSAGE, hash))
-        ) revert NotThisFailure();
-        address depositor = _depositor(e);
+    function _refund(Message calldata m, Entry calldata e) private view returns (Payment memory) {
+        bytes32 data = keccak256(e.data);
+        bytes32 hash = BatchLib.entry(m.chainId, e.index, e.kind, e.sender, e.to, e.value, e.gasLimit, data, e.l1Block);
+        bytes32 failure = keccak256(abi.encodePacked(FAILURE_MESSAGE, hash));
+        if (m.sender != SYSTEM_BRIDGE || keccak256(m.payload) != failure) revert NotThisFailure();
+        // An entry does not say whether its sender is an alias, unless only contracts use its kind. But nobody can put
+        // code at the address of which somebody else's key is the alias.
+        address origin = address(uint160(uint256(uint160(e.sender)) + (2 ** 160 - uint256(ALIAS))));
+        address depositor = e.kind == REFUNDABLE || origin.code.length != 0 ? origin : e.sender;
         if (depositor != address(this)) return Payment(ETHER, depositor, e.value);
         // The bridge's only entries of this kind are token deposits. A relay is never refunded: its total has moved.
         if (e.kind != REFUNDABLE) revert NothingDeposited();
@@ -356,28 +319,19 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
         return Payment(token, from, amount);
     }
 
-    /// An entry does not say whether its sender is an alias, unless only contracts use its kind. But nobody can put
-    /// code at the address of which somebody else's key is the alias.
-    function _depositor(Entry calldata e) private view returns (address) {
-        unchecked {
-            address origin = address(uint160(e.sender) - ALIAS);
-            return e.kind == REFUNDABLE || origin.code.length != 0 ? origin : e.sender;
-        }
-    }
-
     function _redirect(Message calldata message, Payment memory payment, address to) private {
         if (msg.sender != payment.recipient) revert NotTheRecipient();
         if (to == address(0)) revert NoRecipient();
-        _claim(message, payment, to);
+        _claim(message, Payment(payment.token, to, payment.amount));
     }
 
-    function _claim(Message calldata m, Payment memory payment, address to) private nonReentrant {
+    function _claim(Message calldata m, Payment memory payment) private nonReentrant {
         _requireFinal(m);
         (uint256 key, uint256 bit) = _place(m.chainId, m.batch, m.index);
         if (_spent[key] & bit != 0) revert AlreadyClaimed();
         _spent[key] |= bit;
-        emit Claimed(m.chainId, m.batch, m.index, payment.token, to, payment.amount);
-        _pay(m.chainId, payment.token, to, payment.amount);
+        emit Claimed(m.chainId, m.batch, m.index, payment.token, payment.recipient, payment.amount);
+        _pay(m.chainId, payment.token, payment.recipient, payment.amount);
     }
 
     function _requireFinal(Message calldata m) private view {
@@ -396,8 +350,7 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     function _sendToken(uint64 chainId, address token, address to, uint256 amount) private {
         uint256 held = IERC20(token).balanceOf(address(this));
         if (!LowLevelCall.callNoReturn(token, abi.encodeCall(IERC20.transfer, (to, amount)))) revert PaymentRefused();
-        uint256 holds = IERC20(token).balanceOf(address(this));
-        uint256 fall = held > holds ? held - holds : 0;
+        uint256 fall = Math.saturatingSub(held, IERC20(token).balanceOf(address(this)));
         if (fall == 0 && amount != 0) revert PaymentRefused();
         if (fall > amount) _debit(chainId, token, fall - amount);
     }
@@ -474,9 +427,7 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     }
 
     function _alias() private view returns (address) {
-        unchecked {
-            return address(uint160(address(this)) + ALIAS);
-        }
+        return address(uint160(uint256(uint160(address(this))) + ALIAS));
     }
 
     function _place(uint64 chainId, uint64 batch, uint64 index) private pure returns (uint256 key, uint256 bit) {

@@ -13,11 +13,10 @@ library TokenMetadata {
     uint8 private constant DECIMALS_DEFAULT = 18;
 
     /// @notice Texts are cut to 32 bytes, between UTF-8 characters; a missing one is empty.
-    function read(address token) internal view returns (Metadata memory) {
+    function read(address token) internal view returns (Metadata memory m) {
         (uint256 size, bytes32[4] memory words) = _ask(token, IERC20Metadata.decimals.selector);
-        uint8 decimals = size == 32 && uint256(words[0]) < 256 ? uint8(uint256(words[0])) : DECIMALS_DEFAULT;
-        return
-            Metadata(_text(token, IERC20Metadata.name.selector), _text(token, IERC20Metadata.symbol.selector), decimals);
+        m.decimals = size == 32 && uint256(words[0]) < 256 ? uint8(uint256(words[0])) : DECIMALS_DEFAULT;
+        (m.name, m.symbol) = (_text(token, IERC20Metadata.name.selector), _text(token, IERC20Metadata.symbol.selector));
     }
 
     function _text(address token, bytes4 selector) private view returns (bytes32) {

@@ -10,19 +10,20 @@ import {Load} from "./Load.sol";
 /// @notice Part of EraLib. node_l1_inbox_rate (l1/deploy/governance.h) is the twin of the rate's rule.
 library Capacity {
     uint256 private constant INBOX_SHARE = 4;
-    /// The bounds of ChainFactory: in gas a second, and in native units a second.
-    uint256 private constant INBOX_RATE_MIN = 5_000;
-    uint256 private constant INBOX_RATE_MAX = 32_000;
-    uint256 private constant INBOX_NATIVE_MAX = 1 << 20;
+    /// Of the inbox, in gas a second. An hour's worth holds the largest request; and one independent prover keeps up.
+    uint256 internal constant RATE_MIN = 5_000;
+    uint256 internal constant RATE_MAX = 32_000;
+    /// The same in native units a second, which is what an escape has to prove.
+    uint256 internal constant INBOX_NATIVE_MAX = 1 << 20;
     /// Version 2 raises a lower price of a version 1 genesis to this: exec_chain_prices.
-    uint256 private constant NATIVE_PER_GAS_MIN = 20;
+    uint256 internal constant NATIVE_PER_GAS_MIN = 20;
     uint64 private constant ROUND_ENTRIES_MAX = 1024;
     /// Of the inbox rate, in one round.
     uint256 private constant ROUND_SECONDS = 4 hours;
 
     /// @notice Store the capacity, and leave the inbox rate as it is.
     function declare(State storage s, uint64 capacity, Limits calldata limits) internal {
-        uint256 least = INBOX_SHARE * INBOX_RATE_MIN * _nativePerGas(limits);
+        uint256 least = INBOX_SHARE * RATE_MIN * _nativePerGas(limits);
         if (capacity < least) revert IChain.CapacityTooLow(least);
         s.provingCapacity = capacity;
         emit IChain.CapacitySet(capacity, s.inboxRate);
@@ -34,8 +35,8 @@ library Capacity {
         if (s.inboxRate == 0 || BatchLib.chain(limits, s.chainId) != s.chainDigest) revert IChain.OtherLimits();
         uint256 units = capacity / INBOX_SHARE;
         uint256 rate = (units < INBOX_NATIVE_MAX ? units : INBOX_NATIVE_MAX) / _nativePerGas(limits);
-        if (rate > INBOX_RATE_MAX) rate = INBOX_RATE_MAX;
-        if (rate < INBOX_RATE_MIN) rate = INBOX_RATE_MIN;
+        if (rate > RATE_MAX) rate = RATE_MAX;
+        if (rate < RATE_MIN) rate = RATE_MIN;
         Load.setRate(s, uint64(rate));
         declare(s, capacity, limits);
     }

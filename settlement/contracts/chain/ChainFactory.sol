@@ -5,6 +5,7 @@ import {Clones} from "@openzeppelin/contracts/proxy/Clones.sol";
 import {UpgradeableBeacon} from "@openzeppelin/contracts/proxy/beacon/UpgradeableBeacon.sol";
 import {Create2} from "@openzeppelin/contracts/utils/Create2.sol";
 import {createdBy} from "../bridge/Transfer.sol";
+import {Capacity} from "./Capacity.sol";
 import {ChainProxy} from "./ChainProxy.sol";
 import {Genesis, IChain, Limits, Rules, Setup} from "./IChain.sol";
 import {IRegistry, RegistryConfig} from "./IRegistry.sol";
@@ -49,6 +50,31 @@ interface IFactoryBridge {
     function declare(uint64 chainId, uint256 genesisEther, address rewards) external;
 }
 
+/// What the factory reports.
+interface IChainFactory {
+    event ChainCreated(uint64 indexed chainId, address indexed creator, address chain, address registry);
+    /// With it, L1's events hold all of the first state, whatever file the creator has published.
+    event ChainStarted(uint64 indexed chainId, Start start);
+    event SuccessorCreated(uint64 indexed chainId, address registry);
+
+    /// Zero, too large, or L1's.
+    error BadChainId();
+    error NotTheCreator();
+    /// The genesis has allocations, or is not of protocol version 2.
+    error OtherState(bytes32 state);
+    error GasLimitOutOfBounds();
+    /// Native units per gas, or gas per published byte.
+    error PriceOutOfBounds();
+    error BaseFeeOutOfBounds();
+    error TargetOutOfBounds();
+    error EpochOutOfBounds();
+    error InboxRateOutOfBounds();
+    error BadFeeVault();
+    error GenesisInTheFuture();
+    /// The previous factory is the beacon.
+    error NotTheBeacon();
+}
+
 /// @title Creates chains behind the deployment's bridge, for anybody
 /// @notice It owns the message hub, and is the beacon of its chains. Its own owner is the timelock. Where it follows
 /// another factory, the first one goes on naming the code of all chains.
@@ -58,7 +84,7 @@ interface IFactoryBridge {
 /// 1. Code, verifiers and delays are the timelock's. The creator chooses only what `create` and `start` take.
 /// 2. A chain begins with the system contracts and nothing else, so all its ether and tokens come through the bridge.
 /// 3. Within the bounds, every request of the bridge and every forced withdrawal has enough gas at a bearable price.
-contract ChainFactory is UpgradeableBeacon {
+contract ChainFactory is IChainFactory, UpgradeableBeacon {
     /// Root (nine field elements) and leaf count of the state tree with only the system contracts.
     /// tests/l1/test_l1_factory.c compares it with the executor's.
     bytes private constant EMPTY_TREE =
@@ -70,14 +96,8 @@ contract ChainFactory is UpgradeableBeacon {
     /// More than any request of the bridge takes.
     uint64 private constant GAS_LIMIT_MIN = 10_000_000;
     uint64 private constant BASE_FEE_MAX = 100 gwei;
-    /// An hour's worth holds the largest request; and one independent prover keeps up with the inbox.
-    uint64 private constant INBOX_RATE_MIN = 5_000;
-    uint64 private constant INBOX_RATE_MAX = 32_000;
-    /// The same in native units a second, which is what an escape has to prove.
-    uint256 private constant INBOX_NATIVE_MAX = 1 << 20;
     uint64 private constant NATIVE_PER_GAS_MAX = 200;
     /// The rest is what executor/genesis.h and the nodes demand of any chain.
-    uint64 private constant NATIVE_PER_GAS_MIN = 20;
     uint64 private constant GAS_PER_BYTE_MAX = 100;
     uint64 private constant NATIVE_TARGET_MIN = 1 << 17;
     uint64 private constant DATA_TARGET_MIN = 1 << 10;
@@ -107,28 +127,6 @@ contract ChainFactory is UpgradeableBeacon {
     /// @notice Whether `createSuccessor` has created this registry.
     mapping(address registry => bool) public isSuccessor;
 
-    event ChainCreated(uint64 indexed chainId, address indexed creator, address chain, address registry);
-    /// With it, L1's events hold all of the first state, whatever file the creator has published.
-    event ChainStarted(uint64 indexed chainId, Start start);
-    event SuccessorCreated(uint64 indexed chainId, address registry);
-
-    /// Zero, too large, or L1's.
-    error BadChainId();
-    error NotTheCreator();
-    /// The genesis has allocations, or is not of protocol version 2.
-    error OtherState(bytes32 state);
-    error GasLimitOutOfBounds();
-    /// Native units per gas, or gas per published byte.
-    error PriceOutOfBounds();
-    error BaseFeeOutOfBounds();
-    error TargetOutOfBounds();
-    error EpochOutOfBounds();
-    error InboxRateOutOfBounds();
-    error BadFeeVault();
-    error GenesisInTheFuture();
-    /// The previous factory is the beacon.
-    error NotTheBeacon();
-
     /// @param chainCode a Chain of this deployment
     constructor(
         address chainCode,
@@ -155,7 +153,7 @@ contract ChainFactory is UpgradeableBeacon {
         chain = address(new ChainProxy{salt: _salt(msg.sender, chainId)}());
         registry = createdBy(chain, 0x01);
         IChain(chain).initialize(address(this));
-        IRegistry(registry).initialize(_registryConfig(chain, admission), msg.sender);
+        IRegistry(registry).initialize(_config(chain, address(0), admission), msg.sender);
         messageHub.enroll(chainId, chain);
         IFactoryBridge(bridge).declare(chainId, 0, rewards);
         emit ChainCreated(chainId, msg.sender, chain, registry);
@@ -164,18 +162,14 @@ contract ChainFactory is UpgradeableBeacon {
     /// @notice For the creator, once: start the chain with a set that its registry has sealed.
     /// @param committee of a validium, ascending; empty for a rollup
     function start(uint64 chainId, Start calldata s, address[] calldata committee) external {
-        (IChain chain, Genesis memory genesis) = _prepare(chainId, s, committee);
-        chain.startWith(genesis, _registryOf(chain), Setup(VERSION, s.inboxRate));
-        emit ChainStarted(chainId, s);
+        _start(chainId, s, committee, false, 0);
     }
 
     /// @notice `start`, with a declared capacity in native units a second.
     function startWithCapacity(uint64 chainId, Start calldata s, address[] calldata committee, uint64 capacity)
         external
     {
-        (IChain chain, Genesis memory genesis) = _prepare(chainId, s, committee);
-        chain.startWithCapacity(genesis, _registryOf(chain), Setup(VERSION, s.inboxRate), capacity);
-        emit ChainStarted(chainId, s);
+        _start(chainId, s, committee, true, capacity);
     }
 
     /// @notice For anybody: create a registry that can succeed a chain's present one, unless it exists. The caller
@@ -192,12 +186,8 @@ contract ChainFactory is UpgradeableBeacon {
         registry = Clones.predictDeterministicAddress(registryCode, salt);
         if (isSuccessor[registry]) return registry;
         isSuccessor[Clones.cloneDeterministic(registryCode, salt)] = true;
-        RegistryConfig memory c;
-        (c.chain, c.governor, c.previous, c.gatekeeper) = (chain, governor, address(old), gatekeeper);
-        (c.stakeUnit, c.validatorsMax, c.closed) = (old.stakeUnit(), old.validatorsMax(), old.closed());
-        (c.unbondDelay, c.refillTime) = (delays.unbond, _refill(gatekeeper));
-        (c.olderSetAge, c.absenceDelay) = (delays.olderSetAge, delays.absence);
-        Registry(registry).initializeSuccessor(c, seats);
+        Admission memory admission = Admission(gatekeeper, old.closed(), old.validatorsMax(), old.stakeUnit());
+        Registry(registry).initializeSuccessor(_config(chain, address(old), admission), seats);
         emit SuccessorCreated(chainId, registry);
     }
 
@@ -233,54 +223,43 @@ contract ChainFactory is UpgradeableBeacon {
         return keccak256(bytes.concat(cursor, new bytes(48), extension));
     }
 
-    /// Checks a start, and appoints the committee.
-    function _prepare(uint64 chainId, Start calldata s, address[] calldata committee)
-        private
-        returns (IChain chain, Genesis memory genesis)
-    {
-        if (msg.sender != creatorOf[chainId]) revert NotTheCreator();
+    function _start(uint64 id, Start calldata s, address[] calldata committee, bool declares, uint64 capacity) private {
+        if (msg.sender != creatorOf[id]) revert NotTheCreator();
         _checkBounds(s);
-        bytes32 state = genesisState(s);
-        if (state != s.state) revert OtherState(state);
-        chain = IChain(messageHub.chains(chainId));
+        if (genesisState(s) != s.state) revert OtherState(genesisState(s));
+        IChain chain = IChain(messageHub.chains(id));
         if (committee.length != 0) chain.setCommittee(committee);
-        FactoryDelays memory d = delays;
-        Rules memory rules = Rules(s.epochLength, d.finality, d.forced, d.stall, s.baseFee, false);
-        genesis = Genesis(chainId, s.timestampMs / 1000, s.genesisHash, state, s.set, s.limits, rules);
-    }
-
-    function _registryOf(IChain chain) private pure returns (IRegistry) {
-        return IRegistry(createdBy(address(chain), 0x01));
-    }
-
-    function _refill(address gatekeeper) private view returns (uint32) {
-        return gatekeeper == address(0) ? openRefill : delays.refill;
+        Rules memory rules = Rules(s.epochLength, delays.finality, delays.forced, delays.stall, s.baseFee, false);
+        Genesis memory genesis = Genesis(id, s.timestampMs / 1000, s.genesisHash, s.state, s.set, s.limits, rules);
+        IRegistry registry = IRegistry(createdBy(address(chain), 0x01));
+        if (declares) chain.startWithCapacity(genesis, registry, Setup(VERSION, s.inboxRate), capacity);
+        else chain.startWith(genesis, registry, Setup(VERSION, s.inboxRate));
+        emit ChainStarted(id, s);
     }
 
     function _checkBounds(Start calldata s) private view {
         Limits calldata l = s.limits;
         if (l.gasLimit < GAS_LIMIT_MIN || l.gasLimit > LIMIT_MAX) revert GasLimitOutOfBounds();
-        if (l.nativePerGas < NATIVE_PER_GAS_MIN || l.nativePerGas > NATIVE_PER_GAS_MAX) revert PriceOutOfBounds();
-        if (l.gasPerPubdataByte > GAS_PER_BYTE_MAX) revert PriceOutOfBounds();
+        if (l.nativePerGas < Capacity.NATIVE_PER_GAS_MIN) revert PriceOutOfBounds();
+        if (l.nativePerGas > NATIVE_PER_GAS_MAX || l.gasPerPubdataByte > GAS_PER_BYTE_MAX) revert PriceOutOfBounds();
         // Version 2 has its own limits on native units, and a file of that version has zeros here.
         if (l.nativeLimit != 0 || l.txNativeMax != 0) revert PriceOutOfBounds();
         if (s.baseFee < l.baseFeeMin || s.baseFee > BASE_FEE_MAX) revert BaseFeeOutOfBounds();
         if (s.nativeTarget < NATIVE_TARGET_MIN || s.nativeTarget > LIMIT_MAX) revert TargetOutOfBounds();
         if (s.dataTarget < DATA_TARGET_MIN || s.dataTarget > LIMIT_MAX) revert TargetOutOfBounds();
         if (s.epochLength < EPOCH_MIN || s.epochLength > EPOCH_MAX) revert EpochOutOfBounds();
-        if (s.inboxRate < INBOX_RATE_MIN || s.inboxRate > INBOX_RATE_MAX) revert InboxRateOutOfBounds();
-        if (s.inboxRate * l.nativePerGas > INBOX_NATIVE_MAX) revert InboxRateOutOfBounds();
+        if (s.inboxRate < Capacity.RATE_MIN || s.inboxRate > Capacity.RATE_MAX) revert InboxRateOutOfBounds();
+        if (s.inboxRate * l.nativePerGas > Capacity.INBOX_NATIVE_MAX) revert InboxRateOutOfBounds();
         if (l.feeVault < RESERVED_END || l.feeVault == HISTORY) revert BadFeeVault();
         // An escape batch would inherit that time, and L1 would take no batch until then.
         if (s.timestampMs / 1000 > block.timestamp) revert GenesisInTheFuture();
     }
 
-    function _registryConfig(address chain, Admission calldata a) private view returns (RegistryConfig memory c) {
-        FactoryDelays memory d = delays;
-        (c.chain, c.governor, c.gatekeeper, c.closed) = (chain, governor, a.gatekeeper, a.closed);
-        (c.stakeUnit, c.validatorsMax) = (a.stakeUnit, a.validatorsMax);
-        (c.unbondDelay, c.refillTime) = (d.unbond, _refill(a.gatekeeper));
-        (c.olderSetAge, c.absenceDelay) = (d.olderSetAge, d.absence);
+    function _config(address chain, address old, Admission memory a) private view returns (RegistryConfig memory c) {
+        (c.chain, c.governor, c.previous, c.gatekeeper, c.closed) = (chain, governor, old, a.gatekeeper, a.closed);
+        (c.stakeUnit, c.validatorsMax, c.unbondDelay) = (a.stakeUnit, a.validatorsMax, delays.unbond);
+        c.refillTime = a.gatekeeper == address(0) ? openRefill : delays.refill;
+        (c.olderSetAge, c.absenceDelay) = (delays.olderSetAge, delays.absence);
     }
 
     function _salt(address creator, uint64 chainId) private pure returns (bytes32) {

@@ -52,6 +52,12 @@ interface IRegistry {
     event Evicted(address indexed validator, uint256 indexed set);
     /// The first `sets` sets are the previous registry's.
     event CarriedOver(address previous, uint256 sets, uint256 count, uint256 weight);
+    event Reset();
+    event Reduced(address indexed validator, uint256 amount, uint64 weight);
+    /// Further evidence against a culprit, of another set.
+    event ChargeExtended(address indexed validator);
+    /// With the reporter's part.
+    event Penalized(address indexed validator, uint256 amount);
 
     error Unauthorized();
     /// Registered once, or not on the curve's side of its address.
@@ -95,6 +101,16 @@ interface IRegistry {
     error PaidOut(address validator);
     /// No eviction during a fault freeze.
     error ChainFrozen();
+    /// The key's stake in the previous registry has another owner, who would lose its uncollected rewards.
+    error OtherOwner(address owner);
+    /// The governor's seats are sealed only with more than two thirds of their weight.
+    error SeatsNotStaked(uint256 staked, uint256 needed);
+    /// The newest set is from before a reset.
+    error SetRevoked();
+    /// As many reductions wait as may.
+    error TooManyReductions();
+    /// The weight that would leave is more than `exitAllowance` holds now.
+    error ExitAllowanceExceeded(uint256 needed, uint256 available);
 
     /// @notice Make a key a validator with the value sent.  Before the chain starts: for the founder,
     /// or strangers would be in the set that it starts with.

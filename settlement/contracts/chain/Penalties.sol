@@ -2,26 +2,22 @@
 // solc: 1 runs
 pragma solidity 0.8.37;
 
+import {Memory} from "@openzeppelin/contracts/utils/Memory.sol";
 import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 import {IChain} from "./IChain.sol";
-import {IRegistry} from "./IRegistry.sol";
 import {Sets} from "./Sets.sol";
 
-/// What a registry knows of a culprit when evidence arrives.
-struct Culprit {
-    address validator;
-    uint256 from; // the registry's own sets that can have it, from this one and below `end`
-    uint256 end;
-    uint256[] falls; // the sets in which its weight may have fallen
-    uint64 era; // of the evidence
-    uint64 epoch;
+/// What Penalties asks the registry that calls it.
+interface IPenalized {
+    function chain() external view returns (IChain);
+    function unbondDelay() external view returns (uint64);
+    function sets(uint256 set) external view returns (address code, uint64 weight);
 }
 
 /// What a culprit answers for.
 struct Charge {
     uint32 from; // its liable sets, from this one and below `end`
     uint32 end;
-    uint64 share; // at least its largest in those, in 10^-18 of a set
     uint32 offence; // one more than the worst set that it is known to have signed twice in; 0: none
 }
 
@@ -67,24 +63,30 @@ contract Penalties {
     }
 
     /// @notice Take in evidence. The first fixes the liable sets. Returns whether it has changed anything.
-    function charge(IChain chain, uint256 unbondDelay, Culprit calldata c) external returns (bool changed) {
-        if (c.from >= c.end) return false;
-        Ledger storage l = _ledgers[msg.sender];
-        Charge storage own = l.charges[c.validator];
+    /// @param first,end the registry's own sets that can have the key
+    /// @param falls     the sets in which its weight may have fallen
+    /// @param era,epoch of the evidence
+    function charge(address key, uint256 first, uint256 end, uint256[] calldata falls, uint64 era, uint64 epoch)
+        external
+        returns (bool changed)
+    {
+        if (first >= end) return false;
+        (Ledger storage l, IChain chain) = (_ledgers[msg.sender], IPenalized(msg.sender).chain());
+        Charge storage own = l.charges[key];
         if (own.end == 0) {
-            uint256 from = _firstLiable(l, chain, unbondDelay, c);
-            (own.from, own.end, own.share) = (uint32(from), uint32(c.end), uint64(_largestShare(l, c, from)));
-            _add(l, own.from + 1, own.share);
-            _add(l, own.end, uint256(own.share) << 128);
+            (own.from, own.end) = (uint32(_firstLiable(l, chain, first, end - 1)), uint32(end));
+            uint256 share = _largestShare(l, key, falls);
+            _add(l, own.from + 1, share);
+            _add(l, own.end, share << 128);
         }
-        uint256 epochs = c.era < chain.era() ? chain.eraOf(c.era + 1).firstEpoch : chain.epochs();
+        uint256 epochs = era < chain.era() ? chain.eraOf(era + 1).firstEpoch : chain.epochs();
         if (epochs == 0) return false;
         // An epoch that its era has not opened on L1 counts as the last that it has.
-        uint256 set = chain.setOf(uint64(Math.min(c.epoch, epochs - 1)));
-        uint64 weight = set < c.from || set >= c.end ? 0 : _weightIn(set, c.validator);
+        uint256 set = chain.setOf(uint64(Math.min(epoch, epochs - 1)));
+        uint64 weight = set < first || set >= end ? 0 : _weightIn(set, key);
         if (weight == 0) return false;
-        changed = !l.guilty[c.validator][set];
-        if (changed) (l.guilty[c.validator][set], l.sets[set].guilty) = (true, l.sets[set].guilty + weight);
+        changed = !l.guilty[key][set];
+        if (changed) (l.guilty[key][set], l.sets[set].guilty) = (true, l.sets[set].guilty + weight);
         // Otherwise a culprit could fix its offence with harmless evidence of its own.
         if (_guilt(l, set + 1) > _guilt(l, own.offence)) (own.offence, changed) = (uint32(set + 1), true);
     }
@@ -103,52 +105,44 @@ contract Penalties {
         return offence == 0 ? 0 : _shareOf(l, l.sets[offence - 1].guilty, offence - 1, offence);
     }
 
-    /// The culprit's first set that has not unbonded, or else its last one.
-    function _firstLiable(Ledger storage l, IChain chain, uint256 unbondDelay, Culprit calldata c)
-        private
-        view
-        returns (uint256 from)
-    {
-        from = c.from;
-        for (uint256 last = c.end - 1; from < last;) {
+    /// The first of these sets that has not unbonded, or else the last.
+    function _firstLiable(Ledger storage l, IChain chain, uint256 from, uint256 last) private view returns (uint256) {
+        for (uint256 delay = IPenalized(msg.sender).unbondDelay(); from < last;) {
             uint256 next = (from + last) / 2 + 1;
-            if (block.timestamp >= l.sets[next].time + unbondDelay && chain.retired(next)) from = next;
+            if (block.timestamp >= l.sets[next].time + delay && chain.retired(next)) from = next;
             else last = next - 1;
         }
+        return from;
     }
 
-    /// Within a run, a key weighs most in the last set or just before a fall.
-    function _largestShare(Ledger storage l, Culprit calldata c, uint256 from) private view returns (uint256 share) {
-        uint256 length = Math.ceilDiv(c.end - from, RUNS);
-        for (uint256 i = 0; i < RUNS + c.falls.length; ++i) {
-            uint256 end = i < RUNS ? from + (i + 1) * length : c.falls[i - RUNS];
-            if (end <= from || end >= c.end + length) continue;
-            end = Math.min(end, c.end);
+    /// At least the key's largest in its liable sets, in 10^-18 of a set. Within a run, a key weighs most in the last
+    /// set or just before a fall.
+    function _largestShare(Ledger storage l, address key, uint256[] calldata falls) private view returns (uint256 top) {
+        (uint256 from, uint256 limit) = (l.charges[key].from, l.charges[key].end);
+        uint256 length = Math.ceilDiv(limit - from, RUNS);
+        for (uint256 i = 0; i < RUNS + falls.length; ++i) {
+            uint256 end = i < RUNS ? from + (i + 1) * length : falls[i - RUNS];
+            if (end <= from || end >= limit + length) continue;
+            end = Math.min(end, limit);
             uint256 start = end - 1 - (end - 1 - from) % length;
-            share = Math.max(share, _shareOf(l, _weightIn(end - 1, c.validator), start, end));
+            top = Math.max(top, _shareOf(l, _weightIn(end - 1, key), start, end));
         }
     }
 
     /// Releases the memory that held the set, which has a quadratic price.
     function _weightIn(uint256 set, address validator) private view returns (uint64 weight) {
-        uint256 free;
-        assembly ("memory-safe") {
-            free := mload(0x40)
-        }
-        (address code,) = IRegistry(msg.sender).sets(set);
+        Memory.Pointer free = Memory.getFreeMemoryPointer();
+        (address code,) = IPenalized(msg.sender).sets(set);
         weight = uint64(code.code.weightOf(validator));
-        assembly ("memory-safe") {
-            mstore(0x40, free)
-        }
+        Memory.unsafeSetFreeMemoryPointer(free);
     }
 
     /// The most that a weight can be of the sets from `from` and below `end`.
     function _shareOf(Ledger storage l, uint256 weight, uint256 from, uint256 end) private view returns (uint256) {
         uint256 least = type(uint64).max;
         while (end > from) {
-            Set storage set = l.sets[end - 1];
             uint256 below = end & (end - 1);
-            least = Math.min(least, below >= from ? set.least : set.weight);
+            least = Math.min(least, below >= from ? l.sets[end - 1].least : l.sets[end - 1].weight);
             end = below >= from ? below : end - 1;
         }
         // Upward, so that the shares of exactly a third add up to it.

@@ -3,14 +3,14 @@
 pragma solidity 0.8.37;
 
 import {Address} from "@openzeppelin/contracts/utils/Address.sol";
+import {Bytes} from "@openzeppelin/contracts/utils/Bytes.sol";
 import {ECDSA} from "@openzeppelin/contracts/utils/cryptography/ECDSA.sol";
 import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
-import {Certificates} from "./Certificates.sol";
+import {Certificates, Members} from "./Certificates.sol";
 import {EvidenceVerifier} from "./EvidenceVerifier.sol";
 import {IChain} from "./IChain.sol";
 import {IRegistry, RegistryConfig, Validator, ValidatorState} from "./IRegistry.sol";
-import {Culprit, Penalties} from "./Penalties.sol";
-import {Registry} from "./Registry.sol";
+import {Penalties} from "./Penalties.sol";
 import {Sets} from "./Sets.sol";
 
 /// A key that the governor names, and the most that it may weigh.
@@ -120,6 +120,7 @@ contract Registry is IRegistry {
     /// The first set that a validator can be in.
     mapping(address => uint256) private _firstSet;
     address[] private _active;
+    mapping(address => uint256) private _places; // in `_active`
     /// Of a successor: its first validators.
     Seat[] private _seats;
     mapping(uint256 resets => mapping(address by => mapping(address validator => Appointment))) private _appointments;
@@ -132,31 +133,12 @@ contract Registry is IRegistry {
     /// What a culprit had when the first evidence arrived.
     mapping(address => uint256) private _atStake;
 
-    event Reset();
-    event Reduced(address indexed validator, uint256 amount, uint64 weight);
-    /// Further evidence against a culprit, of another set.
-    event ChargeExtended(address indexed validator);
-    /// With the reporter's part.
-    event Penalized(address indexed validator, uint256 amount);
-
-    /// The key's stake in the previous registry has another owner, who would lose its uncollected rewards.
-    error OtherOwner(address owner);
-    /// The governor's seats are sealed only with more than two thirds of their weight.
-    error SeatsNotStaked(uint256 staked, uint256 needed);
-    /// The newest set is from before a reset.
-    error SetRevoked();
-    /// As many reductions wait as may.
-    error TooManyReductions();
-    /// The weight that would leave is more than `exitAllowance` holds now.
-    error ExitAllowanceExceeded(uint256 needed, uint256 available);
-
     constructor(RegistryConfig memory c) {
-        if (c.previous != address(0)) revert BadConfig();
-        _configure(c, msg.sender);
+        initialize(c, msg.sender);
     }
 
     /// @inheritdoc IRegistry
-    function initialize(RegistryConfig memory config, address founder_) external {
+    function initialize(RegistryConfig memory config, address founder_) public {
         if (config.previous != address(0)) revert BadConfig();
         _configure(config, founder_);
     }
@@ -184,14 +166,11 @@ contract Registry is IRegistry {
         address validator = address(uint160(uint256(keccak256(abi.encode(x, y)))));
         Validator storage v = _validators[validator];
         bool named = block.timestamp < namedUntil(validator);
-        if (v.state != ValidatorState.Unknown) {
-            // An ousted quorum may have evicted the keys that a reset names. They return with the stake they have.
-            bool left = v.state == ValidatorState.Leaving || v.state == ValidatorState.Gone;
-            if (!left || !named || msg.sender != v.owner) revert KeyUsed();
-            (v.weight, v.leftAt, v.leftSet) = (0, 0, 0);
-        } else {
-            _firstSet[validator] = setCount();
-        }
+        bool left = v.state == ValidatorState.Leaving || v.state == ValidatorState.Gone;
+        // An ousted quorum may have evicted the keys that a reset names. They return with the stake they have.
+        if (left && named && msg.sender == v.owner) (v.weight, v.leftAt, v.leftSet) = (0, 0, 0);
+        else if (v.state == ValidatorState.Unknown) _firstSet[validator] = setCount();
+        else revert KeyUsed();
         // Whoever copies the signature must not choose the weight that such a key keeps.
         if (named && _appointment(governor, validator).weight == UNSIZED && msg.sender != owner) revert Unauthorized();
         // Whoever signs for the address has its key, so the point is on the curve.
@@ -210,6 +189,7 @@ contract Registry is IRegistry {
         (v.owner, v.state, v.x, v.odd) = (owner, ValidatorState.Active, x, uint256(y) & 1 != 0);
         _size(validator, weight);
         _add(v, weight);
+        _places[validator] = _active.length;
         _active.push(validator);
         if (full) _leave(weaker);
         emit Registered(validator, owner, x, y);
@@ -229,10 +209,8 @@ contract Registry is IRegistry {
         uint256 more = (v.amount + msg.value) / stakeUnit - v.amount / stakeUnit;
         // A pool gathers its weight from deposits that are smaller than the unit.
         if (more == 0 && (msg.sender != v.owner || msg.value == 0)) revert TooLittle();
-        if (more != 0) {
-            if (_permit(validator, v.weight + more)) _draw(more - _reductions[validator].broken);
-            _reductions[validator].broken = 0;
-        }
+        if (more != 0 && _permit(validator, v.weight + more)) _draw(more - _reductions[validator].broken);
+        if (more != 0) _reductions[validator].broken = 0;
         _add(v, more);
         emit Staked(validator, msg.value);
     }
@@ -333,15 +311,11 @@ contract Registry is IRegistry {
     }
 
     /// @notice Weight that reductions may take away now, and at most. Without this bound, whoever has delegated much of
-    /// the others' weight could redeem it, and be left with the quorum. A closed registry has no such bound.
+    /// the others' weight could redeem it, and be left with the quorum.
     function exitAllowance() external view returns (uint256 available, uint256 capacity) {
-        if (!_boundsExits()) return (_weight, _weight);
+        if (!_started()) return (_weight, _weight);
         capacity = _capacity(5);
         available = _level(_exits, capacity, unbondDelay) / unbondDelay;
-    }
-
-    function _boundsExits() private view returns (bool) {
-        return !closed && _started();
     }
 
     function _capacity(uint256 parts) private view returns (uint256) {
@@ -361,9 +335,7 @@ contract Registry is IRegistry {
     /// Returns what was available. The caller reverts if that is too little.
     function _take(Allowance storage a, uint256 capacity, uint256 time, uint256 weight) private returns (uint256) {
         uint256 level = _level(a, capacity, time);
-        unchecked {
-            (a.level, a.time) = (uint192(level - weight * time), uint64(block.timestamp));
-        }
+        (a.level, a.time) = (uint192(level - Math.min(level, weight * time)), uint64(block.timestamp));
         return level / time;
     }
 
@@ -389,7 +361,7 @@ contract Registry is IRegistry {
         uint256 drawn = less + r.broken;
         r.broken = drawn != 0 && (v.amount - amount) % stakeUnit != 0 ? 1 : 0;
         drawn -= r.broken;
-        uint256 available = _boundsExits() ? _take(_exits, _capacity(5), unbondDelay, drawn) : drawn;
+        uint256 available = _started() ? _take(_exits, _capacity(5), unbondDelay, drawn) : drawn;
         if (drawn > available) revert ExitAllowanceExceeded(drawn, available);
         r.queue[r.end++] = Reduction(amount, uint64(block.timestamp), uint64(setCount()));
         r.waiting += amount;
@@ -408,19 +380,16 @@ contract Registry is IRegistry {
             amount += r.queue[r.first].amount;
         }
         (r.waiting, r.paid) = (r.waiting - uint96(amount), r.paid + uint96(amount));
-        uint256 burnt = 0;
-        if (left && _release(validator, v.leftAt, v.leftSet)) {
-            if (v.state == ValidatorState.Slashed) {
-                uint256 lost = penalty(validator);
-                burnt = lost - _atStake[validator] / REPORTER_PARTS;
-                emit Penalized(validator, lost);
-                Address.sendValue(payable(address(0)), burnt);
-            } else {
-                v.state = ValidatorState.Gone;
-            }
+        left = left && _release(validator, v.leftAt, v.leftSet);
+        if (!left && amount == 0) revert Locked();
+        if (left && v.state == ValidatorState.Slashed) {
+            uint256 lost = penalty(validator);
+            uint256 burnt = lost - _atStake[validator] / REPORTER_PARTS;
             (amount, v.amount) = (amount + v.amount - burnt, 0);
-        } else if (amount == 0) {
-            revert Locked();
+            emit Penalized(validator, lost);
+            Address.sendValue(payable(address(0)), burnt);
+        } else if (left) {
+            (amount, v.amount, v.state) = (amount + v.amount, 0, ValidatorState.Gone);
         }
         emit Withdrawn(validator, amount);
         if (amount != 0) Address.sendValue(payable(v.owner), amount);
@@ -428,34 +397,26 @@ contract Registry is IRegistry {
 
     /// Whether stake is free that left at this time and is in no set from this number on. The caller must pay it then.
     function _release(address validator, uint256 time, uint256 set) private returns (bool) {
-        if (set <= _firstSet[validator]) return block.timestamp >= time + unbondDelay;
-        if (!_unbonded(time, set)) return false;
+        if (block.timestamp < time + unbondDelay) return false;
+        if (set <= _firstSet[validator]) return true;
+        // Before the chain starts nobody signs, and it will not start with an older set than `oldestSet`.
+        if (_started() && !chain.retired(set)) return false;
         if (set > oldestSet) oldestSet = set;
         return true;
     }
 
-    /// Before it starts nobody signs, and it will not start with an older set than `oldestSet`.
-    function _unbonded(uint256 time, uint256 set) private view returns (bool) {
-        return block.timestamp >= time + unbondDelay && (!_started() || chain.retired(set));
-    }
-
     function _leave(address validator) private {
-        _remove(validator, ValidatorState.Leaving);
+        _remove(validator);
         emit Unstaked(validator);
     }
 
-    function _remove(address validator, ValidatorState state) private {
-        uint256 index = 0;
-        while (_active[index] != validator) ++index;
-        _removeAt(index, state);
-    }
-
-    function _removeAt(uint256 index, ValidatorState state) private {
-        Validator storage v = _validators[_active[index]];
-        (v.state, v.leftAt, v.leftSet) = (state, uint64(block.timestamp), uint64(setCount()));
+    function _remove(address validator) private {
+        Validator storage v = _validators[validator];
+        (v.state, v.leftAt, v.leftSet) = (ValidatorState.Leaving, uint64(block.timestamp), uint64(setCount()));
         (_weight, _lastLeft) = (_weight - v.weight, uint48(block.timestamp));
-        _appointment(governor, _active[index]).namedUntil = 0;
-        _active[index] = _active[_active.length - 1];
+        _appointment(governor, validator).namedUntil = 0;
+        address last = _active[_active.length - 1];
+        (_active[_places[validator]], _places[last]) = (last, _places[validator]);
         _active.pop();
         if (_active.length == 0) vacant = true;
     }
@@ -476,9 +437,7 @@ contract Registry is IRegistry {
         (_resets, _firstValidSet) = (_resets + 1, uint64(setCount()));
         address[] memory members = _name(seats_);
         for (uint256 i = _active.length; i > 0; --i) {
-            if (namedUntil(_active[i - 1]) != 0) continue;
-            emit Unstaked(_active[i - 1]);
-            _removeAt(i - 1, ValidatorState.Leaving);
+            if (namedUntil(_active[i - 1]) == 0) _leave(_active[i - 1]);
         }
         if (_weight >= _sealFloor) _seal(members, block.timestamp);
         emit Reset();
@@ -489,9 +448,7 @@ contract Registry is IRegistry {
         if (config.previous == address(0)) revert BadConfig();
         _configure(config, address(0));
         _name(seats_);
-        for (uint256 i = 0; i < seats_.length; ++i) {
-            _seats.push(seats_[i]);
-        }
+        _seats = seats_;
     }
 
     /// @notice For the chain, in `replaceRegistry`: continue the numbers of sets with the seats that are staked.
@@ -540,12 +497,8 @@ contract Registry is IRegistry {
     }
 
     /// @notice Wei that a key's reductions hold back, and that they have paid; how many wait, and since when the first.
-    function reductions(address validator)
-        external
-        view
-        returns (uint256 waiting, uint256 paid, uint256 count, uint256 since)
-    {
-        Reductions storage r = _reductions[validator];
+    function reductions(address key) public view returns (uint256 waiting, uint256 paid, uint256 count, uint256 since) {
+        Reductions storage r = _reductions[key];
         return (r.waiting, r.paid, r.end - r.first, r.first == r.end ? 0 : r.queue[r.first].time);
     }
 
@@ -577,22 +530,34 @@ contract Registry is IRegistry {
         bool started = _started();
         // Sets that cannot sign any more would only enlarge culprits' shares.
         if (started ? address(chain.registry()) != address(this) : msg.sender != founder) revert Unauthorized();
-        if (started && chain.epochs() <= _sealedIn && block.timestamp < _sets[_sets.length - 1].time + SEAL_INTERVAL) {
-            revert TooEarly();
-        }
+        bool sameEpoch = started && chain.epochs() <= _sealedIn;
+        if (sameEpoch && block.timestamp < _sets[_sets.length - 1].time + SEAL_INTERVAL) revert TooEarly();
         set = setCount();
         bool due = _reduced || set == _firstValidSet;
-        bytes32 hash = _seal(members, started ? block.timestamp : 0);
-        if (!due && hash == keccak256(_members(set - 1))) revert Unchanged();
+        address code = _seal(members, started ? block.timestamp : 0);
+        if (!due && code.codehash == keccak256(_members(set - 1))) revert Unchanged();
     }
 
-    function _seal(address[] memory members, uint256 time) private returns (bytes32 hash) {
+    /// The set's code begins with the number of members, so with STOP, or for 256 of them with ADD, which fails.
+    function _seal(address[] memory members, uint256 time) private returns (address code) {
+        uint256 count = members.length;
         if (_weight < _sealFloor) revert SeatsNotStaked(_weight, _sealFloor);
-        if (members.length == 0) revert TooFew();
-        if (members.length != _active.length) revert NotTheSet();
-        address code = _write(members);
-        hash = code.codehash;
-        emit Sealed(setCount(), code, hash);
+        if (count == 0) revert TooFew();
+        // As many active validators as there are, ascending: all of them, once.
+        if (count != _active.length) revert NotTheSet();
+        bytes memory init = new bytes(12 + Sets.ENTRY * count);
+        // PUSH2 size DUP1 PUSH1 10 PUSH0 CODECOPY PUSH0 RETURN, then the code.
+        Bytes.replace(init, 0, abi.encodePacked(hex"61", uint16(init.length - 10), hex"80600a5f395ff3", uint16(count)));
+        for (uint256 i = 0; i < count; ++i) {
+            if (!_isActive(members[i]) || i != 0 && members[i] <= members[i - 1]) revert NotTheSet();
+            Validator storage v = _validators[members[i]];
+            Bytes.replace(init, 12 + Sets.ENTRY * i, abi.encodePacked(members[i], uint8(v.odd ? 3 : 2), v.x, v.weight));
+        }
+        assembly ("memory-safe") {
+            code := create(0, add(init, 32), mload(init))
+        }
+        if (code == address(0)) revert NotWritten();
+        emit Sealed(setCount(), code, code.codehash);
         penalties.noteSet(setCount(), _weight, uint64(time));
         _sets.push(Set(code, _weight, uint32(time)));
         (_sealedIn, vacant, _sealFloor, _reduced) = (chain.epochs(), false, 0, false);
@@ -615,8 +580,7 @@ contract Registry is IRegistry {
         (uint256 low, uint256 high) = (0, _sets.length);
         while (low < high) {
             uint256 middle = (low + high) / 2;
-            uint256 time = _sets[middle].time;
-            if (time == 0 || time + olderSetAge <= block.timestamp) low = middle + 1;
+            if (_sets[middle].time <= Math.saturatingSub(block.timestamp, olderSetAge)) low = middle + 1;
             else high = middle;
         }
         return Math.min(Math.max(previousSets + low - 1, _firstValidSet), setCount() - 1);
@@ -625,38 +589,6 @@ contract Registry is IRegistry {
     function _members(uint256 set) private view returns (bytes memory) {
         (address code,) = sets(set);
         return code.code;
-    }
-
-    /// As many active validators as there are, ascending: all of them, once.  Their number comes
-    /// first, so the code's first byte is STOP, or for 256 of them ADD, which fails.
-    function _write(address[] memory members) private returns (address code) {
-        uint256 size = 2 + Sets.ENTRY * members.length;
-        bytes memory all = new bytes(10 + size + 32);
-        uint256 to;
-        assembly ("memory-safe") {
-            // PUSH2 size DUP1 PUSH1 10 PUSH0 CODECOPY PUSH0 RETURN, then the code.
-            mstore(add(all, 32), or(shl(232, or(0x610000, size)), shl(176, 0x80600a5f395ff3)))
-            mstore(add(all, 42), shl(240, mload(members)))
-            to := add(all, 44)
-        }
-        address last = address(0);
-        for (uint256 i = 0; i < members.length; ++i) {
-            if (!_isActive(members[i]) || members[i] <= last) revert NotTheSet();
-            last = members[i];
-            Validator storage v = _validators[last];
-            (bool odd, uint256 weight, bytes32 x) = (v.odd, v.weight, v.x);
-            assembly ("memory-safe") {
-                mstore(to, shl(96, last))
-                mstore8(add(to, 20), add(2, odd))
-                mstore(add(to, 21), x)
-                mstore(add(to, 53), shl(192, weight))
-                to := add(to, 61)
-            }
-        }
-        assembly ("memory-safe") {
-            code := create(0, add(all, 32), add(10, size))
-        }
-        if (code == address(0)) revert NotWritten();
     }
 
     // ---- what members sign
@@ -705,10 +637,11 @@ contract Registry is IRegistry {
             last = signer;
             (weight, olderWeight) = (weight + _backed(signer, now_), olderWeight + _backed(signer, then));
         }
-        if (!chain.halted()) return _require(weight, newest, 2, 3);
-        if (weight >= _above(newest, 2, 3)) return;
-        _require(weight, newest, 1, 2);
-        _require(olderWeight, older, 1, 2);
+        (, uint64 total) = sets(newest);
+        if (weight >= Certificates.quorum(total)) return;
+        if (!chain.halted()) revert TooFewSigners(weight, Certificates.quorum(total));
+        _requireMajority(weight, newest);
+        _requireMajority(olderWeight, older);
     }
 
     /// @inheritdoc IRegistry
@@ -719,20 +652,16 @@ contract Registry is IRegistry {
     {
         set = setCount() - 1;
         if (set < _firstValidSet) revert SetRevoked();
-        bytes memory members = _members(set);
-        (uint256 weight, uint256 done) = (0, 0);
-        if (signers >> members.count() != 0) revert IChain.BitmapRange();
+        (address code, uint64 total) = sets(set);
+        Members memory members = Certificates.read(code, 0);
+        uint256 weight = Certificates.weighDigest(members, digest, signers, signatures);
         for (uint256 i = 0; signers >> i != 0; ++i) {
             if (signers >> i & 1 == 0) continue;
-            if ((done + 1) * SIGNATURE > signatures.length) revert IChain.SigCount();
-            (address member, uint64 more) = members.member(i);
-            if (_signer(digest, signatures, done++) != member) revert IChain.BadSignature(i);
+            (address member, uint256 inSet) = Certificates.member(members, i);
             if (!bonded(member)) revert PaidOut(member);
-            weight += _backed(member, more);
+            weight -= inSet - _backed(member, inSet);
         }
-        if (done * SIGNATURE != signatures.length) revert IChain.SigCount();
-        uint256 quorum = _above(set, 2, 3);
-        if (weight < quorum) revert IChain.QuorumTooSmall(weight, quorum);
+        if (weight < Certificates.quorum(total)) revert IChain.QuorumTooSmall(weight, Certificates.quorum(total));
     }
 
     /// As much of its weight in a set as a key can still lose. In a closed era every set is retired, so reductions are
@@ -745,15 +674,9 @@ contract Registry is IRegistry {
         return _validators[validator].amount + _reductions[validator].waiting;
     }
 
-    /// The least weight that is more than a fraction of a set's.
-    function _above(uint256 set, uint256 numerator, uint256 denominator) private view returns (uint256) {
+    function _requireMajority(uint256 weight, uint256 set) private view {
         (, uint64 total) = sets(set);
-        return numerator * total / denominator + 1;
-    }
-
-    function _require(uint256 weight, uint256 set, uint256 numerator, uint256 denominator) private view {
-        uint256 needed = _above(set, numerator, denominator);
-        if (weight < needed) revert TooFewSigners(weight, needed);
+        if (weight <= total / 2) revert TooFewSigners(weight, total / 2 + 1);
     }
 
     function _signer(bytes32 digest, bytes calldata signatures, uint256 index) private pure returns (address signer) {
@@ -769,16 +692,14 @@ contract Registry is IRegistry {
     }
 
     /// @inheritdoc IRegistry
-    /// @dev Tries each era's domain, the newest first.
     function slash(bytes calldata evidence) external {
-        (address validator, uint64 era) = (address(0), chain.era() + 1);
-        while (era > 0 && validator == address(0)) validator = _culprit(--era, evidence);
-        _slash(validator, era, _epochOf(evidence));
+        slashInEra(evidenceVerifier.eraOf(chain, evidence), evidence);
     }
 
     /// @inheritdoc IRegistry
-    function slashInEra(uint64 era, bytes calldata evidence) external {
-        _slash(_culprit(era, evidence), era, _epochOf(evidence));
+    function slashInEra(uint64 era, bytes calldata evidence) public {
+        // Every message begins with its kind and epoch, behind the kind of the evidence.
+        _slash(evidenceVerifier.ofMessages(chain, era, evidence), era, uint64(uint80(bytes10(evidence))));
     }
 
     /// @notice As `slash`, for a key that has signed two batches of one number in one era.
@@ -788,27 +709,23 @@ contract Registry is IRegistry {
         _slash(evidenceVerifier.ofBatches(chain, era, pair), era, epoch);
     }
 
-    function _culprit(uint64 era, bytes calldata evidence) private view returns (address) {
-        return evidenceVerifier.ofMessages(chain, era, evidence);
-    }
-
     /// @notice What a culprit loses if no further evidence arrives before its withdrawal; 0 for any other key, and
     /// afterwards.
     function penalty(address validator) public view returns (uint256) {
         return _validators[validator].amount == 0 ? 0 : penalties.penalty(address(this), validator, _atStake[validator]);
     }
 
-    /// Every message begins with its kind and epoch, behind the kind of the evidence.
-    function _epochOf(bytes calldata evidence) private pure returns (uint64) {
-        return uint64(uint80(bytes10(evidence)));
-    }
-
     function _slash(address validator, uint64 era, uint64 epoch) private {
         if (validator == address(0)) revert NotEquivocation();
         (Validator storage v, Reductions storage r) = (_validators[validator], _reductions[validator]);
         if (v.state == ValidatorState.Unknown) revert Unknown();
-        if (_isActive(validator)) _remove(validator, ValidatorState.Leaving);
-        bool grew = _charge(validator, era, epoch);
+        if (_isActive(validator)) _remove(validator);
+        uint256[] memory falls = new uint256[](r.end - r.first + 1);
+        for (uint256 i = 0; i < falls.length; ++i) {
+            falls[i] = i == 0 ? _firstValidSet : r.queue[r.end - i].set;
+        }
+        uint256 from = Math.max(_firstSet[validator], previousSets);
+        bool grew = penalties.charge(validator, from, v.leftSet, falls, era, epoch);
         if (v.state == ValidatorState.Slashed) {
             if (!grew) revert AlreadySlashed();
             emit ChargeExtended(validator);
@@ -821,17 +738,5 @@ contract Registry is IRegistry {
         (r.waiting, r.first) = (0, r.end);
         emit Slashed(validator, amount, msg.sender);
         if (reward != 0) Address.sendValue(payable(msg.sender), reward);
-    }
-
-    function _charge(address validator, uint64 era, uint64 epoch) private returns (bool) {
-        Reductions storage r = _reductions[validator];
-        uint256[] memory falls = new uint256[](r.end - r.first + 1);
-        for (uint256 i = 0; i < falls.length; ++i) {
-            falls[i] = i == 0 ? _firstValidSet : r.queue[r.end - i].set;
-        }
-        uint256 from = Math.max(_firstSet[validator], previousSets);
-        return penalties.charge(
-            chain, unbondDelay, Culprit(validator, from, _validators[validator].leftSet, falls, era, epoch)
-        );
     }
 }

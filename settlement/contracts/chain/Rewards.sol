@@ -8,7 +8,7 @@ import {Pools} from "../stake/Pools.sol";
 import {Refunds} from "../stake/Refunds.sol";
 import {IChain, Proof} from "./IChain.sol";
 import {ICouncil} from "./ICouncil.sol";
-import {IRegistry} from "./IRegistry.sol";
+import {IRewards} from "./IRewards.sol";
 import {MessageHub} from "./MessageHub.sol";
 import {Sets} from "./Sets.sol";
 
@@ -27,14 +27,8 @@ interface IFeeSource {
 /// 1. A chain's proofs are paid in order, each once, and each for the increase of `burned` since the
 ///    one before.  So proofs that overlap share no fee.
 /// 2. Its balance covers all that is owed, uncollected or carried.
-contract Rewards {
+contract Rewards is IRewards {
     using Sets for bytes;
-
-    struct Account {
-        uint64 nextProof;
-        uint256 burned; // wei, as of the last paid proof
-        uint256 carried; // from escape proofs without a beneficiary, for the next proof
-    }
 
     /// The cursor of executor/chain.h, whose hash is a batch's postState.
     bytes12 private constant CURSOR_TAG = "TandemState2";
@@ -54,35 +48,12 @@ contract Rewards {
     /// After a return to an earlier contract, they name one another.
     mapping(uint64 chainId => address) public previousOf;
     mapping(uint64 chainId => mapping(uint256 set => mapping(uint256 member => uint256))) private _collected;
-    mapping(uint64 chainId => Account) private _accounts;
+    /// @inheritdoc IRewards
+    mapping(uint64 chainId => uint256) public burned;
+    mapping(uint64 chainId => uint64) private _nextProof;
+    /// From escape proofs without a beneficiary, for the next proof.
+    mapping(uint64 chainId => uint256) private _carried;
     bool private transient _receiving;
-
-    event Distributed(
-        uint64 indexed chainId,
-        uint64 indexed proof,
-        address indexed beneficiary,
-        uint256 proverAmount,
-        uint256 set,
-        uint256 setAmount
-    );
-    event Collected(
-        uint64 indexed chainId, uint256 indexed set, address indexed validator, address owner, uint256 amount
-    );
-    /// Of a proof's fees, besides the amounts of `Distributed`.
-    event CommitsCovered(uint64 indexed chainId, uint64 indexed proof, uint256 amount);
-    event Claimed(address indexed account, address to, uint256 amount);
-
-    error Unauthorized();
-    error UnknownChain();
-    /// Every finalized proof is paid.
-    error NoFinalProof();
-    /// Not the cursor after the proof's last batch.
-    error BadCursor();
-    /// The set has no member with this index.
-    error NotAMember();
-    error NothingOwed();
-    /// The council's freeze stops payouts.
-    error PayoutsFrozen();
 
     constructor(MessageHub messageHub_, IFeeSource bridge_, ICouncil council_) {
         (messageHub, bridge, council) = (messageHub_, bridge_, council_);
@@ -90,14 +61,12 @@ contract Rewards {
         pools = new Pools(messageHub_);
     }
 
-    /// @notice For the bridge, in `switchRewards`: go on where the chain's last rewards contract has stopped. Starting
-    /// from zero would take all past fees again, out of users' deposits.
-    function takeOver(uint64 chainId, Rewards previous) external {
+    /// @inheritdoc IRewards
+    function takeOver(uint64 chainId, IRewards previous) external {
         if (msg.sender != address(bridge)) revert Unauthorized();
         if (address(previous) == address(0)) return;
         previousOf[chainId] = address(previous);
-        Account storage account = _accounts[chainId];
-        (account.nextProof, account.burned) = (previous.nextProof(chainId), previous.burned(chainId));
+        (_nextProof[chainId], burned[chainId]) = (previous.nextProof(chainId), previous.burned(chainId));
     }
 
     /// @notice Share out the fees of the proof `nextProof(chainId)`, once it is finalized, together with
@@ -106,34 +75,27 @@ contract Rewards {
     /// @param cursor after the proof's last batch; that batch's data ends with it
     function distribute(uint64 chainId, bytes calldata cursor) external {
         IChain chain = _chain(chainId);
-        Account storage account = _accounts[chainId];
         uint64 index = nextProof(chainId);
         (, uint64 count) = chain.proofs();
         if (index >= count) revert NoFinalProof();
         Proof memory proof = chain.proofOf(index);
         if (!proof.finalized) revert NoFinalProof();
         if (keccak256(cursor) != proof.state) revert BadCursor();
-        uint256 increase = _increase(cursor, account.burned);
-        uint256 total = account.carried;
-        (account.nextProof, account.burned, account.carried) = (index + 1, account.burned + increase, 0);
-        total += _take(chain, chainId, increase);
+        // A cursor of version 1 has no `burned`.
+        bool burns = cursor.length >= CURSOR_BURNED + 32 && bytes12(cursor) == CURSOR_TAG;
+        uint256 increase = burns ? Math.saturatingSub(uint256(bytes32(cursor[CURSOR_BURNED:])), burned[chainId]) : 0;
+        (_nextProof[chainId], burned[chainId]) = (index + 1, burned[chainId] + increase);
+        uint256 total = _take(chain, chainId, increase) + _carried[chainId];
 
         uint256 forProver = proof.beneficiary == address(0) ? 0 : proof.escape ? total : total / 2;
         uint256 forSet = proof.escape ? 0 : total - forProver;
         uint256 forCommits = Math.min(forSet, refunds.uncovered(chainId));
         owed[proof.beneficiary] += forProver;
         earned[chainId][proof.set] += forSet - forCommits;
-        account.carried = total - forProver - forSet;
+        _carried[chainId] = total - forProver - forSet;
         emit Distributed(chainId, index, proof.beneficiary, forProver, proof.set, forSet - forCommits);
         if (forCommits != 0) emit CommitsCovered(chainId, index, forCommits);
         refunds.cover{value: forCommits}(chainId);
-    }
-
-    /// A cursor of version 1 has no `burned`.
-    function _increase(bytes calldata cursor, uint256 before) private pure returns (uint256) {
-        if (cursor.length < CURSOR_BURNED + 32 || bytes12(cursor) != CURSOR_TAG) return 0;
-        uint256 after_ = uint256(bytes32(cursor[CURSOR_BURNED:]));
-        return after_ > before ? after_ - before : 0;
     }
 
     /// Counts what arrives, so that no chain's account can be paid from another's.
@@ -151,9 +113,9 @@ contract Rewards {
     /// @notice Add a member's share of what its set has earned to what the owner of its stake is owed.
     /// @param member index in the set
     function collect(uint64 chainId, uint256 set, uint256 member) external {
-        (IRegistry registry, address validator, uint256 amount) = _share(chainId, set, member);
+        (address validator, uint256 amount) = _share(chainId, set, member);
         if (amount == 0) revert NothingOwed();
-        address owner = registry.ownerOf(validator);
+        address owner = _chain(chainId).registry().ownerOf(validator);
         _collected[chainId][set][member] += amount;
         owed[owner] += amount;
         emit Collected(chainId, set, validator, owner, amount);
@@ -178,35 +140,24 @@ contract Rewards {
         Address.sendValue(payable(to), amount);
     }
 
-    /// @notice Index of the chain's proof that `distribute` pays next.
+    /// @inheritdoc IRewards
     function nextProof(uint64 chainId) public view returns (uint64) {
         (uint64 first,) = _chain(chainId).proofs();
-        uint64 next = _accounts[chainId].nextProof;
-        return next > first ? next : first;
-    }
-
-    /// @notice The chain's sum of base fees as of the last paid proof, in wei.
-    function burned(uint64 chainId) external view returns (uint256) {
-        return _accounts[chainId].burned;
+        return uint64(Math.max(first, _nextProof[chainId]));
     }
 
     /// @notice Wei that `collect` would move.
     function share(uint64 chainId, uint256 set, uint256 member) external view returns (uint256 amount) {
-        (,, amount) = _share(chainId, set, member);
+        (, amount) = _share(chainId, set, member);
     }
 
-    function _share(uint64 chainId, uint256 set, uint256 member)
-        private
-        view
-        returns (IRegistry registry, address validator, uint256 amount)
-    {
-        registry = IRegistry(address(_chain(chainId).registry()));
-        (address code, uint64 total) = registry.sets(set);
+    /// Also returns the member's key.
+    function _share(uint64 chainId, uint256 set, uint256 member) private view returns (address, uint256) {
+        (address code, uint64 total) = _chain(chainId).registry().sets(set);
         bytes memory members = code.code;
         if (member >= members.count()) revert NotAMember();
-        uint64 weight;
-        (validator, weight) = members.member(member);
-        amount = earned[chainId][set] * weight / total - _collected[chainId][set][member];
+        (address validator, uint64 weight) = members.member(member);
+        return (validator, earned[chainId][set] * weight / total - _collected[chainId][set][member]);
     }
 
     function _chain(uint64 chainId) private view returns (IChain chain) {

@@ -52,9 +52,7 @@ library Migration {
     function refuseDisplacement(State storage s, address releasing) internal view {
         IFirstRegistry previous = IFirstRegistry(s.previousRegistry);
         // `withdraw` ends this state before it pays, and so before anybody else's code runs.
-        if (releasing != address(0) && previous.validatorOf(releasing).state == ValidatorState.Leaving) {
-            return;
-        }
+        if (releasing != address(0) && previous.validatorOf(releasing).state == ValidatorState.Leaving) return;
         address founder = previous.founder();
         if (tx.origin != founder && founder.code.length == 0) return;
         (uint256 count,) = previous.active();

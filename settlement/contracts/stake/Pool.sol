@@ -69,6 +69,9 @@ contract Pool {
     uint256 private constant INDEX_UNIT = 1e30;
     /// Open requests of an account, waiting deposits that one call admits, and a registry's waiting reductions.
     uint256 private constant STEPS_MAX = 32;
+    /// The registry's other places are kept for whole units. Those change the weights, which frees every reduction
+    /// that sets with earlier weights have locked.
+    uint256 private constant SMALL_REDUCTIONS_MAX = 24;
 
     address private immutable _factory = msg.sender;
 
@@ -254,7 +257,7 @@ contract Pool {
             (uint256 available,) = r.exitAllowance();
             (,, uint256 count,) = r.reductions(key);
             uint96 amount = uint96(Math.min(_redeemed - _reduced, available * _unit));
-            if (amount != 0 && count < STEPS_MAX) {
+            if (amount != 0 && count < (amount < _unit ? SMALL_REDUCTIONS_MAX : STEPS_MAX)) {
                 (_reduced, reducedAt, did) = (_reduced + amount, uint48(block.timestamp), true);
                 r.reduce(key, amount);
             }

@@ -3,7 +3,7 @@
 pragma solidity 0.8.37;
 
 import {Ownable} from "@openzeppelin/contracts/access/Ownable.sol";
-import {Admission, ChainFactory, Start} from "../../../settlement/contracts/chain/ChainFactory.sol";
+import {Admission, ChainFactory, IChainFactory, Start} from "../../../settlement/contracts/chain/ChainFactory.sol";
 import {Council} from "../../../settlement/contracts/chain/Council.sol";
 import {IChain} from "../../../settlement/contracts/chain/IChain.sol";
 import {IRegistry, RegistryConfig} from "../../../settlement/contracts/chain/IRegistry.sol";
@@ -39,14 +39,14 @@ contract FactoryTest is ChainsWorld {
     function test_the_creator_declares_a_capacity_within_the_same_bounds() external {
         IChain created = IChain(address(_ready()));
         (ChainFactory second, Start memory s) = (ChainFactory(address(factory)), _start());
-        CHEATS.expectRevert(ChainFactory.NotTheCreator.selector);
+        CHEATS.expectRevert(IChainFactory.NotTheCreator.selector);
         CHEATS.prank(USER);
         second.startWithCapacity(ID, s, _rollup, 5_000_000);
         s.state = 0;
-        CHEATS.expectPartialRevert(ChainFactory.OtherState.selector);
+        CHEATS.expectPartialRevert(IChainFactory.OtherState.selector);
         second.startWithCapacity(ID, s, _rollup, 5_000_000);
         s.inboxRate = 1;
-        CHEATS.expectRevert(ChainFactory.InboxRateOutOfBounds.selector);
+        CHEATS.expectRevert(IChainFactory.InboxRateOutOfBounds.selector);
         second.startWithCapacity(ID, s, _rollup, 5_000_000);
         second.startWithCapacity(ID, _start(), _rollup, 5_000_000);
         require(created.provingCapacity() == 5_000_000 && created.rules().stallDelay == 3 days, "started");
@@ -69,7 +69,7 @@ contract FactoryTest is ChainsWorld {
         _buildFactory();
         IChain late = IChain(address(_createChain(ID + 1)));
         address code = _chainCode(USER);
-        CHEATS.expectRevert(ChainFactory.NotTheBeacon.selector);
+        CHEATS.expectRevert(IChainFactory.NotTheBeacon.selector);
         CHEATS.prank(GOVERNOR);
         factory.upgradeTo(code);
         _govern(address(first), abi.encodeCall(first.upgradeTo, (code)));
@@ -135,7 +135,7 @@ contract FactoryTest is ChainsWorld {
     function test_a_genesis_with_an_allocation_is_refused() external {
         _ready();
         Start memory s = _start();
-        bytes memory reason = abi.encodeWithSelector(ChainFactory.OtherState.selector, s.state);
+        bytes memory reason = abi.encodeWithSelector(IChainFactory.OtherState.selector, s.state);
         s.state = keccak256("a state with free ether");
         CHEATS.expectRevert(reason);
         factory.start(ID, s, _rollup);
@@ -146,7 +146,7 @@ contract FactoryTest is ChainsWorld {
         uint64[5] memory refused = [ID, CHAIN_ID, 0, uint64(block.chainid), (1 << 63) - 36];
         for (uint256 i = 0; i < 10; ++i) {
             CHEATS.prank(i < 5 ? address(this) : USER);
-            CHEATS.expectRevert(i % 5 < 2 ? MessageHub.AlreadyEnrolled.selector : ChainFactory.BadChainId.selector);
+            CHEATS.expectRevert(i % 5 < 2 ? MessageHub.AlreadyEnrolled.selector : IChainFactory.BadChainId.selector);
             factory.create(refused[i % 5], _admission());
         }
     }
@@ -156,7 +156,7 @@ contract FactoryTest is ChainsWorld {
         Start memory s = _start();
         (, address registry_) = factory.addressesOf(address(this), ID);
         CHEATS.prank(USER);
-        CHEATS.expectRevert(ChainFactory.NotTheCreator.selector);
+        CHEATS.expectRevert(IChainFactory.NotTheCreator.selector);
         factory.start(ID, s, _rollup);
         CHEATS.expectRevert(IChain.Unauthorized.selector);
         IChain(address(created)).start(genesis, IRegistry(registry_));
@@ -186,29 +186,29 @@ contract FactoryTest is ChainsWorld {
 
     function test_limits_out_of_bounds_are_refused() external {
         _ready();
-        _bound(0, time * 1000 + 999, 1, ChainFactory.GenesisInTheFuture.selector);
-        _bound(5, 10_000_000, -1, ChainFactory.GasLimitOutOfBounds.selector);
-        _bound(5, 1 << 40, 1, ChainFactory.GasLimitOutOfBounds.selector);
-        _bound(6, 0, 1, ChainFactory.PriceOutOfBounds.selector);
-        _bound(7, 1000, 1, ChainFactory.BaseFeeOutOfBounds.selector);
-        _bound(8, 20, -1, ChainFactory.PriceOutOfBounds.selector);
-        _bound(8, 32, 1, ChainFactory.InboxRateOutOfBounds.selector);
-        _bound(9, 100, 1, ChainFactory.PriceOutOfBounds.selector);
-        _bound(10, 0, 1, ChainFactory.PriceOutOfBounds.selector);
-        _bound(11, 0x10000, -1, ChainFactory.BadFeeVault.selector);
-        _bound(11, uint160(0x0000F90827F1C53a10cb7A02335B175320002935) + 1, -1, ChainFactory.BadFeeVault.selector);
-        _bound(12, 64, -1, ChainFactory.EpochOutOfBounds.selector);
-        _bound(12, 1 << 32, 1, ChainFactory.EpochOutOfBounds.selector);
-        _bound(13, 100 gwei, 1, ChainFactory.BaseFeeOutOfBounds.selector);
-        _bound(14, 1 << 17, -1, ChainFactory.TargetOutOfBounds.selector);
-        _bound(14, 1 << 40, 1, ChainFactory.TargetOutOfBounds.selector);
-        _bound(15, 1024, -1, ChainFactory.TargetOutOfBounds.selector);
-        _bound(15, 1 << 40, 1, ChainFactory.TargetOutOfBounds.selector);
-        _bound(16, 5000, -1, ChainFactory.InboxRateOutOfBounds.selector);
-        _bound(16, 32_000, 1, ChainFactory.InboxRateOutOfBounds.selector);
+        _bound(0, time * 1000 + 999, 1, IChainFactory.GenesisInTheFuture.selector);
+        _bound(5, 10_000_000, -1, IChainFactory.GasLimitOutOfBounds.selector);
+        _bound(5, 1 << 40, 1, IChainFactory.GasLimitOutOfBounds.selector);
+        _bound(6, 0, 1, IChainFactory.PriceOutOfBounds.selector);
+        _bound(7, 1000, 1, IChainFactory.BaseFeeOutOfBounds.selector);
+        _bound(8, 20, -1, IChainFactory.PriceOutOfBounds.selector);
+        _bound(8, 32, 1, IChainFactory.InboxRateOutOfBounds.selector);
+        _bound(9, 100, 1, IChainFactory.PriceOutOfBounds.selector);
+        _bound(10, 0, 1, IChainFactory.PriceOutOfBounds.selector);
+        _bound(11, 0x10000, -1, IChainFactory.BadFeeVault.selector);
+        _bound(11, uint160(0x0000F90827F1C53a10cb7A02335B175320002935) + 1, -1, IChainFactory.BadFeeVault.selector);
+        _bound(12, 64, -1, IChainFactory.EpochOutOfBounds.selector);
+        _bound(12, 1 << 32, 1, IChainFactory.EpochOutOfBounds.selector);
+        _bound(13, 100 gwei, 1, IChainFactory.BaseFeeOutOfBounds.selector);
+        _bound(14, 1 << 17, -1, IChainFactory.TargetOutOfBounds.selector);
+        _bound(14, 1 << 40, 1, IChainFactory.TargetOutOfBounds.selector);
+        _bound(15, 1024, -1, IChainFactory.TargetOutOfBounds.selector);
+        _bound(15, 1 << 40, 1, IChainFactory.TargetOutOfBounds.selector);
+        _bound(16, 5000, -1, IChainFactory.InboxRateOutOfBounds.selector);
+        _bound(16, 32_000, 1, IChainFactory.InboxRateOutOfBounds.selector);
         Start memory s = _start();
         (s.inboxRate, s.limits.nativePerGas) = (5000, 201);
-        CHEATS.expectRevert(ChainFactory.PriceOutOfBounds.selector);
+        CHEATS.expectRevert(IChainFactory.PriceOutOfBounds.selector);
         factory.start(ID, s, _rollup);
         s.limits.nativePerGas = 200;
         factory.start(ID, s, _rollup);

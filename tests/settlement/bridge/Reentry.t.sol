@@ -5,6 +5,7 @@ pragma solidity 0.8.37;
 import {Entry, IBridge, Message} from "../../../settlement/contracts/bridge/IBridge.sol";
 import {Batch, IChain} from "../../../settlement/contracts/chain/IChain.sol";
 import {IRegistry} from "../../../settlement/contracts/chain/IRegistry.sol";
+import {IRewards} from "../../../settlement/contracts/chain/IRewards.sol";
 import {Rewards} from "../../../settlement/contracts/chain/Rewards.sol";
 import {CHEATS, Wallet} from "../l1/Cheats.sol";
 import {BridgeWorld} from "./BridgeWorld.sol";
@@ -194,10 +195,10 @@ contract ReentryTest is BridgeWorld {
         rewards.distribute(CHAIN_ID, _finalProof(2 ether));
         uint256 owed = rewards.owed(address(payee));
         bytes memory call = abi.encodeCall(Rewards.claim, (address(payee)));
-        require(_refusedAgain(address(rewards), 0, call, Rewards.NothingOwed.selector) == owed, "claim");
+        require(_refusedAgain(address(rewards), 0, call, IRewards.NothingOwed.selector) == owed, "claim");
         rewards.distribute(CHAIN_ID, _finalProof(4 ether));
         call = abi.encodeCall(Rewards.claimFor, (address(payee)));
-        require(_refusedAgain(address(rewards), 0, call, Rewards.NothingOwed.selector) == 1 ether, "claimFor");
+        require(_refusedAgain(address(rewards), 0, call, IRewards.NothingOwed.selector) == 1 ether, "claimFor");
     }
 
     /// `distribute` measures the contract's balance, which the claim is changing.

@@ -53,6 +53,15 @@ contract ClosedRegistryTest is System {
         return abi.encodeWithSelector(IRegistry.NotAppointed.selector, weight, appointed);
     }
 
+    /// Or a member that has filled the others' pools could redeem its way to the quorum, whatever it is appointed to.
+    function test_reductions_draw_on_the_exit_allowance() external {
+        address key = _wallet(0).addr;
+        _appoint(0, 10);
+        registry.stake{value: 9 ether}(key);
+        CHEATS.expectRevert(abi.encodeWithSelector(IRegistry.ExitAllowanceExceeded.selector, 3, 2));
+        registry.reduce(key, 3 ether);
+    }
+
     function test_a_registry_is_configured_once() external {
         RegistryConfig memory c = _config();
         CHEATS.expectRevert(IRegistry.Unauthorized.selector);

@@ -2,12 +2,20 @@
 // solc: unoptimized
 pragma solidity 0.8.37;
 
-import {BatchSignature} from "../../../settlement/contracts/chain/EvidenceVerifier.sol";
-import {IChain} from "../../../settlement/contracts/chain/IChain.sol";
+import {Bytes} from "@openzeppelin/contracts/utils/Bytes.sol";
+import {Batch, IChain} from "../../../settlement/contracts/chain/IChain.sol";
 import {IRegistry, ValidatorState} from "../../../settlement/contracts/chain/IRegistry.sol";
 import {Registry, Seat} from "../../../settlement/contracts/chain/Registry.sol";
 import {CHEATS, Wallet} from "./Cheats.sol";
 import {ValidatorsBase} from "./ValidatorsBase.sol";
+
+/// Half of the evidence that `slashBatches` takes.
+struct BatchSignature {
+    Batch batch;
+    bytes32 setHash;
+    bytes32 r;
+    bytes32 vs;
+}
 
 /// Admission, resets, evictions and successors, on a new chain and in the successor of an upgraded chain's registry.
 contract RegistryGovernanceTest is ValidatorsBase {
@@ -91,12 +99,12 @@ contract RegistryGovernanceTest is ValidatorsBase {
         _govern(address(r), abi.encodeCall(r.reset, (GATEKEEPER, _seatsOf(3, 2))));
         _govern(address(chain), abi.encodeCall(chain.closeEra, ()));
         bytes memory signatures = _signRestart(FOUNDERS, true, uint64(time));
-        CHEATS.expectRevert(Registry.SetRevoked.selector);
+        CHEATS.expectRevert(IRegistry.SetRevoked.selector);
         chain.restart(true, uint64(time), FOUNDERS, signatures);
-        CHEATS.expectRevert(Registry.SetRevoked.selector);
+        CHEATS.expectRevert(IRegistry.SetRevoked.selector);
         r.evict(wallets[2].addr, "");
         address[] memory alone = _active();
-        CHEATS.expectRevert(abi.encodeWithSelector(Registry.SeatsNotStaked.selector, 2, 5));
+        CHEATS.expectRevert(abi.encodeWithSelector(IRegistry.SeatsNotStaked.selector, 2, 5));
         r.seal(alone);
         _refused(50, 1, address(0), abi.encodePacked(IRegistry.NotAdmitted.selector));
         _register(wallets[0], 0, address(0));
@@ -166,6 +174,10 @@ contract RegistryGovernanceTest is ValidatorsBase {
         _noEvidence(0, a, _signature(0, 5, "a"));
         _noEvidence(0, a, _signature(0, 6, "b"));
         _noEvidence(0, a, _signature(1, 5, "b"));
+        for (uint256 length = pair.length - 96; length < pair.length; length += 19) {
+            (bool taken,) = address(r).call(abi.encodeCall(r.slashBatches, (0, Bytes.slice(pair, 0, length))));
+            require(!taken, "cut short");
+        }
         _wait(DAY);
         _restart(true);
         for (uint64 era = 0; era < 3; ++era) {
@@ -189,7 +201,7 @@ contract RegistryGovernanceTest is ValidatorsBase {
         Wallet memory w = _wallet(0);
         (bytes32 r, bytes32 vs) = CHEATS.signCompact(w.privateKey, next.registration(USER));
         _fund();
-        CHEATS.expectRevert(abi.encodeWithSelector(Registry.OtherOwner.selector, this));
+        CHEATS.expectRevert(abi.encodeWithSelector(IRegistry.OtherOwner.selector, this));
         next.register{value: 3 ether}(USER, bytes32(w.publicKeyX), bytes32(w.publicKeyY), r, vs, address(0));
         Registry own = registry;
         registry = next;
@@ -198,7 +210,7 @@ contract RegistryGovernanceTest is ValidatorsBase {
         registry = own;
         _stakeIn(next, _wallet(0), 3);
         _stakeIn(next, _wallet(1), 3);
-        CHEATS.expectRevert(abi.encodeWithSelector(Registry.SeatsNotStaked.selector, 6, 9));
+        CHEATS.expectRevert(abi.encodeWithSelector(IRegistry.SeatsNotStaked.selector, 6, 9));
         CHEATS.prank(GOVERNOR);
         chain.replaceRegistry(next);
         _stakeIn(next, _wallet(2), 3);

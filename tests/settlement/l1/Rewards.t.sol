@@ -5,6 +5,7 @@ pragma solidity 0.8.37;
 import {IBridge} from "../../../settlement/contracts/bridge/IBridge.sol";
 import {Council} from "../../../settlement/contracts/chain/Council.sol";
 import {Batch, IChain} from "../../../settlement/contracts/chain/IChain.sol";
+import {IRewards} from "../../../settlement/contracts/chain/IRewards.sol";
 import {Rewards} from "../../../settlement/contracts/chain/Rewards.sol";
 import {CHEATS} from "./Cheats.sol";
 import {System} from "./System.sol";
@@ -80,13 +81,13 @@ contract RewardsTest is System {
             require(rewards.share(CHAIN_ID, 1, i) == half * weight / 16, "by weight");
             rewards.collect(CHAIN_ID, 1, i);
         }
-        CHEATS.expectRevert(Rewards.NothingOwed.selector);
+        CHEATS.expectRevert(IRewards.NothingOwed.selector);
         rewards.collect(CHAIN_ID, 1, 0);
-        CHEATS.expectRevert(Rewards.NotAMember.selector);
+        CHEATS.expectRevert(IRewards.NotAMember.selector);
         rewards.collect(CHAIN_ID, 1, 5);
         rewards.claim(RIVAL);
         require(RIVAL.balance <= half && RIVAL.balance + 5 > half, "the owner's");
-        CHEATS.expectRevert(Rewards.NothingOwed.selector);
+        CHEATS.expectRevert(IRewards.NothingOwed.selector);
         rewards.claimFor(PROVER);
     }
 
@@ -94,15 +95,15 @@ contract RewardsTest is System {
         _prepare();
         Batch memory b = _proven(1 ether, PROVER);
         _wait(DAY / 2);
-        CHEATS.expectRevert(Rewards.NoFinalProof.selector);
+        CHEATS.expectRevert(IRewards.NoFinalProof.selector);
         rewards.distribute(CHAIN_ID, _cursor(1 ether));
         _finalize(b);
-        CHEATS.expectRevert(Rewards.BadCursor.selector);
+        CHEATS.expectRevert(IRewards.BadCursor.selector);
         rewards.distribute(CHAIN_ID, _cursor(2 ether));
-        CHEATS.expectRevert(Rewards.UnknownChain.selector);
+        CHEATS.expectRevert(IRewards.UnknownChain.selector);
         rewards.distribute(CHAIN_ID + 1, _cursor(1 ether));
         rewards.distribute(CHAIN_ID, _cursor(1 ether));
-        CHEATS.expectRevert(Rewards.NoFinalProof.selector);
+        CHEATS.expectRevert(IRewards.NoFinalProof.selector);
         rewards.distribute(CHAIN_ID, _cursor(1 ether));
         require(rewards.owed(PROVER) == 0.5 ether, "owed");
     }
@@ -124,7 +125,7 @@ contract RewardsTest is System {
         _wait(DAY / 2);
         _finalize(first);
         _finalize(second);
-        CHEATS.expectRevert(Rewards.BadCursor.selector);
+        CHEATS.expectRevert(IRewards.BadCursor.selector);
         rewards.distribute(CHAIN_ID, _cursor(3 ether)); // the later proof cannot take the earlier one's fees
         rewards.distribute(CHAIN_ID, _cursor(1 ether));
         rewards.distribute(CHAIN_ID, _cursor(3 ether));
@@ -167,9 +168,9 @@ contract RewardsTest is System {
         council.freezeShort(
             expiry, 0xf, _councilSign(4, council.digest(Council.Kind.FreezeShort, address(0), 0, expiry))
         );
-        CHEATS.expectRevert(Rewards.PayoutsFrozen.selector);
+        CHEATS.expectRevert(IRewards.PayoutsFrozen.selector);
         rewards.claimFor(PROVER);
-        CHEATS.expectRevert(Rewards.PayoutsFrozen.selector);
+        CHEATS.expectRevert(IRewards.PayoutsFrozen.selector);
         rewards.distribute(CHAIN_ID, _cursor(2 ether));
         _wait(DAY / 2);
         rewards.distribute(CHAIN_ID, _cursor(2 ether));

@@ -194,7 +194,7 @@ contract PoolTest is PoolBase {
         _deposit(BEN, 9 ether);
         _unbond();
         for (uint256 i = 0; i < 32; ++i) {
-            _redeem(BEN, 1);
+            _redeem(BEN, i < 24 ? 1 : 1 ether);
             pool.push();
             _wait(1 days);
         }
@@ -207,7 +207,7 @@ contract PoolTest is PoolBase {
         pool.push();
         _unbond();
         pool.push();
-        require(_claim(ANN) == 9 ether && _claim(BEN) == 32, "not served");
+        require(_claim(ANN) == 9 ether && _claim(BEN) == 8 ether + 24, "not served");
     }
 
     function test_a_large_redemption_is_served_in_parts() external {
@@ -238,6 +238,31 @@ contract PoolTest is PoolBase {
         _wait(100 days);
         _idle();
         pool.admit();
+        _unbond();
+        pool.push();
+        require(_claim(ANN) == 5 ether, "locked");
+    }
+
+    /// A stranger's gift brings the weights back, and its wei take a place a day. No key has room for a deposit.
+    function test_dust_leaves_places_for_a_redemption_that_frees_the_rest() external {
+        _deposit(ANN, 5 ether);
+        _deposit(BEN, 1 ether);
+        _govern(address(registry), abi.encodeCall(registry.setGatekeeper, (address(this))));
+        registry.appoint(_key(50), 8);
+        _unbond();
+        _redeem(BEN, 100);
+        pool.push();
+        _reseal();
+        registry.stake{value: 200}(_key(50));
+        _unbond();
+        for (uint256 day = 1; day < 32; ++day) {
+            _redeem(BEN, 1);
+            (bool pushed,) = address(pool).call(abi.encodeCall(pool.push, ()));
+            require(pushed == day < 24 && _claim(BEN) == 0, "the dust is paid, or has another limit");
+            _wait(1 days);
+        }
+        _redeem(ANN, 5 ether);
+        pool.push();
         _unbond();
         pool.push();
         require(_claim(ANN) == 5 ether, "locked");

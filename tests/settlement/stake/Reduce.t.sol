@@ -4,7 +4,6 @@ pragma solidity 0.8.37;
 
 import {IChain} from "../../../settlement/contracts/chain/IChain.sol";
 import {IRegistry} from "../../../settlement/contracts/chain/IRegistry.sol";
-import {Registry} from "../../../settlement/contracts/chain/Registry.sol";
 import {CHEATS} from "../l1/Cheats.sol";
 import {Staking} from "./Staking.sol";
 
@@ -60,7 +59,7 @@ contract ReduceTest is Staking {
             registry.reduce(key, uint96(i));
             _wait(1 days);
         }
-        CHEATS.expectRevert(Registry.TooManyReductions.selector);
+        CHEATS.expectRevert(IRegistry.TooManyReductions.selector);
         registry.reduce(key, 1);
         _reseal();
         _retireOlderSets();
@@ -87,7 +86,7 @@ contract ReduceTest is Staking {
 
     function test_reductions_cannot_hand_the_quorum_to_who_stays() external {
         registry.reduce(_key(1), 19 ether);
-        CHEATS.expectRevert(abi.encodeWithSelector(Registry.ExitAllowanceExceeded.selector, 2, 1));
+        CHEATS.expectRevert(abi.encodeWithSelector(IRegistry.ExitAllowanceExceeded.selector, 2, 1));
         registry.reduce(key, 2 ether);
         _wait(UNBOND / 2);
         (uint256 available, uint256 capacity) = registry.exitAllowance();

@@ -3,6 +3,7 @@
 pragma solidity 0.8.37;
 
 import {IBridge} from "../../../settlement/contracts/bridge/IBridge.sol";
+import {IRewards} from "../../../settlement/contracts/chain/IRewards.sol";
 import {Rewards} from "../../../settlement/contracts/chain/Rewards.sol";
 import {CHEATS, create} from "../l1/Cheats.sol";
 import {Staking} from "./Staking.sol";
@@ -69,7 +70,7 @@ contract SwitchTest is Staking {
     function test_only_the_governor_switches_and_only_the_bridge_hands_over() external {
         CHEATS.expectRevert(IBridge.WrongCaller.selector);
         bridge.switchRewards(CHAIN_ID, address(next));
-        CHEATS.expectRevert(Rewards.Unauthorized.selector);
+        CHEATS.expectRevert(IRewards.Unauthorized.selector);
         next.takeOver(CHAIN_ID, old);
     }
 

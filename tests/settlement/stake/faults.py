@@ -15,17 +15,15 @@ FOLDER = pathlib.Path(sys.argv.pop()).resolve() / "tests/settlement/stake-faults
 # By source: the test, a text, and what replaces it. In that, ON is true while the fault is planted, and YUL_ON is 1.
 FAULTS = {
     "chain/Registry": [
-        ("growing_again_draws", "if (_permit(validator, v.weight + more))",
-         "if (_permit(validator, v.weight + more) && !ON)"),
+        ("growing_again_draws", "_permit(validator, v.weight + more))", "_permit(validator, v.weight + more) && !ON)"),
         ("cannot_hand_the_quorum", "if (drawn > available)", "if (drawn > available && !ON)"),
         ("wei_that_goes_back_and_forth", "drawn -= r.broken;", "drawn -= ON ? 0 : r.broken;"),
-        ("waits_for_the_delay", "return block.timestamp >= time + unbondDelay && (",
-         "return (ON || block.timestamp >= time + unbondDelay) && ("),
-        ("waits_until_its_set_is_retired", "(!_started() || chain.retired(set))",
-         "(ON || !_started() || chain.retired(set))"),
+        ("waits_for_the_delay", "(block.timestamp < time + unbondDelay)",
+         "(block.timestamp < time + unbondDelay && !ON)"),
+        ("waits_until_its_set_is_retired", "&& !chain.retired(set))", "&& !chain.retired(set) && !ON)"),
         ("32_reductions_wait", "== REDUCTIONS_MAX)", "== REDUCTIONS_MAX && !ON)"),
         ("equal_weights_are_sealed", "bool due = _reduced ||", "bool due = _reduced && !ON ||"),
-        ("restart_counts_only", "weight += _backed(member, more);", "weight += ON ? more : _backed(member, more);"),
+        ("restart_counts_only", "weight -= inSet", "if (!ON) weight -= inSet"),
         ("eviction_counts_only", "weight + _backed(signer, now_)", "weight + (ON ? now_ : _backed(signer, now_))"),
         ("slashed_key_counts_for_nothing", "return bonded(validator) ? Math", "return bonded(validator) || ON ? Math"),
         ("reductions_are_frozen", "= _slashable(validator);", "= ON ? v.amount : _slashable(validator);"),
@@ -43,11 +41,11 @@ FAULTS = {
          "Math.ceilDiv(weight * WHOLE - (ON ? least - 1 : 0), least)"),
         ("caught_a_month_later", "_guilt(l, set + 1) > _guilt(l, own.offence)",
          "_guilt(l, set + 1) > _guilt(l, own.offence) && !(ON && own.offence != 0)"),
-        ("restart_does_not_part", "c.era < chain.era() ?", "c.era < chain.era() && !ON ?"),
+        ("restart_does_not_part", "era < chain.era() ?", "era < chain.era() && !ON ?"),
         ("months_apart", "(_below(l, c.from) >> 128)", "(ON ? 0 : _below(l, c.from) >> 128)"),
         ("ancient_share", "if (block.timestamp >= l.sets[next].time",
          "if (!ON && block.timestamp >= l.sets[next].time"),
-        ("small_set_within_a_run", "below >= from ? set.least", "below >= from && !ON ? set.least"),
+        ("small_set_within_a_run", "below >= from ? l.sets", "below >= from && !ON ? l.sets"),
     ],
     "stake/Pool": [
         ("deposit_waits_for_the_appointment", "if (r.gatekeeper() != address(0))",
@@ -61,7 +59,8 @@ FAULTS = {
         ("gift_inflates", "if (msg.sender == address(registry)) {", "if (msg.sender == address(registry) || ON) {"),
         ("delays_nobody", "block.timestamp >= reducedAt + _delay / 21",
          "ON || block.timestamp >= reducedAt + _delay / 21"),
-        ("all_places_are_full", "count < STEPS_MAX", "(ON || count < STEPS_MAX)"),
+        ("all_places_are_full", ": STEPS_MAX)", ": ON ? 33 : STEPS_MAX)"),
+        ("dust_leaves_places", "(amount < _unit ?", "(amount < _unit && !ON ?"),
         ("weights_that_return", "if (block.timestamp < reducedAt", "if (!ON && block.timestamp < reducedAt"),
         ("pool_is_evicted|pool_is_reset|pool_is_displaced", "if (v.state != ValidatorState.Active || address",
          "if (v.state != ValidatorState.Active && !ON || address"),
@@ -92,8 +91,7 @@ FAULTS = {
          "if (msg.sender != address(bridge) && !ON)"),
     ],
     "bridge/Bridge": [
-        ("no_chain_returns", "IRewardsSuccessor(successor).takeOver(",
-         "if (!ON) IRewardsSuccessor(successor).takeOver("),
+        ("no_chain_returns", "IRewards(successor).takeOver(", "if (!ON) IRewards(successor).takeOver("),
     ],
 }
 

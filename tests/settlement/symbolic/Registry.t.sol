@@ -78,6 +78,8 @@ contract RegistryChecks is Checks {
         uint256 list = uint256(keccak256(abi.encode(_slot("Registry._active"))));
         _store(address(registry), list, 0, 256, uint160(FIRST));
         _store(address(registry), list + 1, 0, 256, uint160(SECOND));
+        _store(address(registry), _slot("Registry._places", uint160(FIRST)), 0, 256, 0);
+        _store(address(registry), _slot("Registry._places", uint160(SECOND)), 0, 256, 1);
         _store(address(registry), _record(FIRST), 0, 160, uint160(USER)); // the owner
         CHEATS.deal(address(registry), held = anyWei("held"));
 

@@ -172,9 +172,7 @@ contract RewardsChecks is Checks {
     }
 
     function _carried(uint64 chainId) private view returns (uint256) {
-        unchecked {
-            return _load(address(rewards), _slot("Rewards._accounts", chainId) + 2);
-        }
+        return _load(address(rewards), _slot("Rewards._carried", chainId));
     }
 
     function _collected(uint64 chainId, uint256 set, uint256 member) private view returns (uint256) {
