@@ -175,7 +175,7 @@ static uint64_t run_round(struct exec_inbox_op op, uint64_t count)
 }
 
 /* Capacity.roundLimit. */
-#define ROUND_WEIGHT (L1_ROUND_SECONDS * L1_INBOX_RATE_MAX)
+#define ROUND_WEIGHT (L1_ROUND_SECONDS * L1_RATE_MAX)
 
 static void try_rounds(uint32_t version)
 {
