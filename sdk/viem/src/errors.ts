@@ -55,7 +55,7 @@ const ADVICE: Record<string, string> = {
   AlreadyDelivered: "It has been delivered already.",
   BridgedToken: "That token came over the bridge, so it can be withdrawn and transferred as it is.",
   Ended: "The pool has ended. Claim what you have in it.",
-  ExitAllowanceExceeded: "Only a fifth of the chain's weight can leave in one unbonding delay. Try less, or later.",
+  ExitAllowanceExceeded: "At most a fifth of the chain's weight can leave at once. Try less, or later.",
   FeeTooLow: "The bridge fee has risen. Try again.",
   FillTooLate: "The time to fill the order has passed.",
   MessageNotFinal: "Its batch is not settled yet.",

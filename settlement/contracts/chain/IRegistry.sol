@@ -13,7 +13,7 @@ struct RegistryConfig {
     uint64 refillTime; // in which an empty allowance fills
     uint64 olderSetAge; // see `olderSet`
     uint64 absenceDelay; // for nodes: how long a member is silent before they vote to evict it
-    bool closed; // the gatekeeper owns the registry: it appoints and evicts, and there is no allowance
+    bool closed; // the gatekeeper owns the registry: it appoints and evicts, and joining needs no allowance
 }
 
 enum ValidatorState {

@@ -43,7 +43,7 @@ struct Position {
 /// 1. A waiting deposit is here, whatever happens to the stake.
 /// 2. Redemptions are paid in order, and only with what the registry has returned.
 /// 3. The operator's stake is at least a tenth of what is at risk, and takes a penalty first.
-/// 4. The operator has no call that moves another account's money, and nobody needs the operator to leave.
+/// 4. The operator has no call that moves another account's money, and anybody can push a redemption on.
 contract Pool {
     using SafeCast for uint256;
 
