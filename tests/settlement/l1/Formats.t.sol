@@ -131,8 +131,17 @@ contract FormatsTest {
     }
 
     /// Each way to cut five batches into proofs.
-    function test_statements_of_C_prove_batches(uint256 cuts) external {
+    function test_statements_of_C_prove_batches() external {
         _commitAll();
+        uint256 committed = CHEATS.snapshotState();
+        for (uint256 cuts = 0; cuts < 1 << BATCHES; cuts += 2) {
+            _proveCut(cuts);
+            require(CHEATS.revertToState(committed), "no snapshot");
+        }
+    }
+
+    /// Bit i says whether a proof ends before batch i.
+    function _proveCut(uint256 cuts) private {
         uint256 from = 0;
         for (uint256 to = 1; to <= BATCHES; ++to) {
             if (to < BATCHES && cuts >> to & 1 == 0) continue;
