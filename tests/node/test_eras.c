@@ -172,11 +172,11 @@ Test(eviction, withdrawn_signatures_do_not_add_up)
     cr_expect_eq(evictions(2), 0);
 }
 
-Test(eviction, nothing_is_sent_on_a_chain_of_version_1)
+Test(eviction, a_chain_of_version_1_evicts_too)
 {
     order_eviction(1, 3);
-    look_four_times();
-    cr_expect_eq(evictions(0) + evictions(1) + evictions(2), 0);
+    SHELL_BED_UNTIL(&bed, 60, evictions(1) > 0);
+    expect_quorum_against(3, 1);
 }
 
 /* Whether node 1 passes on node 3's signature against node 2 if the registry has `count` members.
