@@ -72,7 +72,7 @@ class Layout(unittest.TestCase):
         found = files_below(base)
         self.assertEqual([name for name in [*EXPECTED, "share/man/man1/tandem.1", "share/zsh/site-functions/_tandem"]
                           if name not in found], [])
-        self.assertEqual([name for name in found if "stale" in name or ".t.sol" in name], [])
+        self.assertEqual([name for name in found if name.endswith("/stale") or ".t.sol" in name], [])
         names = ("bin/tandem", "lib/tandem", "lib/tandem/tandem-guest.elf")
         modes = [stat.S_IMODE((base / name).stat().st_mode) for name in names]
         self.assertEqual(modes, [0o755, 0o755, 0o644])

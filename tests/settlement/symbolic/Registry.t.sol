@@ -131,7 +131,7 @@ contract RegistryChecks is Checks {
     }
 
     function check_slashBatches(uint64 era) public proven {
-        _paysOut(abi.encodeWithSignature("slashBatches(uint64,bytes)", era, ""));
+        _paysOut(abi.encodeWithSignature("slashBatches(uint64,bytes)", era, new bytes(96)));
     }
 
     function _paysOut(bytes memory call) private {

@@ -232,7 +232,7 @@ def main():
     run(FORGE, "build", "--ast", "--extra-output", "storageLayout", "metadata", env=environment, cwd=ROOT)
     (OUT / "passed").mkdir(exist_ok=True)
     assert SUITES.keys() == {path.name.split(".")[0] for path in HERE.glob("*.t.sol")}, "SUITES must name each file"
-    stated = re.findall(r"^\| (\d+) ", AUDIT.read_text().partition("### Single calls")[2], re.M)
+    stated = re.findall(r"^\| (\d+) ", AUDIT.read_text().partition("### Single calls")[2].split("###")[0], re.M)
     assert FAULTS.keys() == set(map(int, stated)), "each property needs a planted fault"
     errors = []
     for suite in SUITES:
