@@ -381,7 +381,7 @@ static void do_alarm(struct node_shell *s, enum bft_alarm alarm)
         const char *text, *hint;
     } ALARMS[] = {
         [BFT_ALARM_PASSIVE] = {NODE_T_PASSIVE, "this node signs nothing until the next epoch",
-                               "its sign guard is new, missing or older than what peers hold"},
+                               "its sign guard is new or old, or the key signs elsewhere"},
         [BFT_ALARM_DIVERGED] = {NODE_T_DIVERGED,
                                 "a certified block has another result than this node computed",
                                 "see docs/operate/troubleshooting.md, \"Divergence\""},

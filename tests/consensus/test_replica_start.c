@@ -385,6 +385,66 @@ Test(replica_start, who_enters_an_epoch_with_the_others_gets_no_early_status)
     cr_expect_eq(answers(2, 0) + answers(2, 2), 0, "not heard of during the epoch it was told");
 }
 
+/* A Status may leave between an epoch's beginning and the first vote that a copy of the key casts
+ * in it.  [P-10.5] */
+Test(replica_start, passive_lasts_while_the_key_signs_elsewhere)
+{
+    static const struct {
+        uint64_t last_vote_height;
+        enum bft_mode mode;
+    } cases[] = {{39, BFT_MODE_ACTIVE}, {40, BFT_MODE_PASSIVE}, {64, BFT_MODE_PASSIVE}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct bft_msg m;
+        so_free(&s);
+        so_init_quiet(&s, NULL, false);
+        const struct bft_signed first = own_vote(0, 3, 7),
+                                last = own_vote(0, cases[i].last_vote_height, 7);
+        status_with(&m, &first);
+        for (uint32_t peer = 1; peer < 4; peer++)
+            cr_assert_eq(cl_give_verified(&s.c, 0, peer, &m), BFT_OK);
+        cr_assert_eq(so_view(&s).mode, BFT_MODE_PASSIVE);
+        while (s.tip.height < 64)
+            so_block(&s);
+        cr_assert(so_view(&s).epoch == 1 && so_view(&s).mode == BFT_MODE_STARTING);
+        for (uint32_t peer = 1; peer < 4; peer++) {
+            status_with(&m, &last)->epoch = 1;
+            cr_assert_eq(cl_give_verified(&s.c, 0, peer, &m), BFT_OK);
+        }
+        cr_expect_eq(so_view(&s).mode, cases[i].mode, "case %zu", i);
+    }
+}
+
+/* Its operator has taken the node for dead, and started a backup of the key.  [P-10.4] */
+Test(replica_start, a_node_that_was_cut_off_does_not_sign_beside_its_replacement)
+{
+    static const struct {
+        uint32_t listing_peers;
+        enum bft_mode mode;
+    } cases[] = {
+        {0, BFT_MODE_ACTIVE}, {1, BFT_MODE_ACTIVE}, {2, BFT_MODE_STARTING}, {3, BFT_MODE_STARTING}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct bft_msg m;
+        so_free(&s);
+        so_init(&s, NULL);
+        so_blocks(&s, 63);
+        const struct bft_signed later = own_vote(1, 3, 7);
+        for (uint32_t peer = 1; peer < 4; peer++) {
+            status_with(&m, peer <= cases[i].listing_peers ? &later : NULL)->epoch = 1;
+            cr_assert_eq(cl_give_verified(&s.c, 0, peer, &m), BFT_OK);
+        }
+        so_block(&s);
+        cr_assert_eq(so_view(&s).epoch, 1);
+        cr_expect_eq(so_view(&s).mode, cases[i].mode, "case %zu", i);
+    }
+    for (uint32_t peer = 1; peer < 4; peer++) {
+        struct bft_msg m;
+        const struct bft_signed later = own_vote(1, 3, 7);
+        status_with(&m, &later)->epoch = 1;
+        cr_assert_eq(cl_give_verified(&s.c, 0, peer, &m), BFT_OK);
+    }
+    cr_expect_eq(so_view(&s).mode, BFT_MODE_PASSIVE);
+}
+
 /* A Status waits behind the blocks that end the epoch.  On its arrival the next set was unknown, so
  * the votes it listed were removed; its empty list must not pass for "this key signed nothing". */
 Test(replica_start, a_status_that_could_not_be_verified_does_not_count_later)
