@@ -605,7 +605,8 @@ enum td_error node_home_guard_check(const char *path, struct store_error *error)
         return cause == ENOENT ? TD_OK : TD_E_IO;
     }
     (void)snprintf(error->text, sizeof error->text,
-                   "it has been exported, so the key may be signing elsewhere");
+                   "it has been exported, or is a node's copy of a remote signer's, so the key may "
+                   "be signing elsewhere");
     return TD_E_CANCELLED;
 }
 

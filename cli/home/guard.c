@@ -274,6 +274,19 @@ static int refuse_if_halted(const struct context *c, FILE *err)
     return code == NODE_EXIT_OK ? code : node_cli_fail(&c->cli, err, code, "%s", text);
 }
 
+/* A signer that imported it would take its key for one that has never signed. */
+static int refuse_empty_copy(const struct context *c, FILE *err, const struct bft_guard *g)
+{
+    bool has_signed = false;
+    for (uint32_t i = 0; i < BFT_SIGNED_KINDS; i++)
+        has_signed |= g->present[i];
+    return has_signed || !node_signer_is_remote(&c->cli)
+               ? NODE_EXIT_OK
+               : node_cli_fail(&c->cli, err, NODE_EXIT_NO_INPUT,
+                               "this node has sent no signature, so its copy is no history\nSee "
+                               "docs/operate/keys.md, \"If the signer's guard is lost\"");
+}
+
 static int run_export(FILE *out, FILE *err, int argc, char **argv)
 {
     const char *key = NULL;
@@ -297,6 +310,8 @@ static int run_export(FILE *out, FILE *err, int argc, char **argv)
             code = record_of(&c, err, store, &g);
         if (code == NODE_EXIT_OK)
             code = refuse_if_halted(&c, err);
+        if (code == NODE_EXIT_OK)
+            code = refuse_empty_copy(&c, err, &g);
         if (code == NODE_EXIT_OK)
             code = set_retired(&c, err, true);
         if (code == NODE_EXIT_OK)

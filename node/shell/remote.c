@@ -12,6 +12,7 @@
 
 #define WARN_EVERY_NS INT64_C(60000000000)
 #define YIELD_POLL_US 200000
+#define MUTE_ROUNDS 10
 #define CERTIFICATES 2u /* lock, entry */
 
 static const char BEHIND[] = "its sign guard is older than this node's copy";
@@ -35,6 +36,7 @@ struct shell_remote {
     uint64_t inherited_epoch;
     struct event *inherit, *reattach;
     struct shell_yield yield;
+    int64_t active_ns; /* since when the core may vote */
     struct event *yield_timer;
     _Alignas(16) uint8_t arena[BFT_DECODE_ARENA_BYTES];
 };
@@ -228,6 +230,10 @@ static void on_attached(void *ctx, const struct node_signer_answer *answer)
         keep_inheritance(r, answer);
         inherit(r);
         r->attached = true;
+        /* The copy then also has what other nodes have sent, and can replace a lost guard alone. */
+        s->given = guard;
+        s->audited.vote = guard.vote.hash;
+        s->audited.proposal = guard.propose.hash;
         shell_yield_attached(&r->yield, shell_mono(s));
         r->reason = NULL;
         TD_LOG(s->o.log, TD_LOG_INFO, "signer", "remote signer attached",
@@ -322,11 +328,24 @@ void shell_remote_stepped(struct node_shell *s)
 
 /* ---- yielding  [P-10.11] */
 
-/* Peers are of no use to such a node, so it waits and yields like one without them. */
-static bool is_hindered(const struct node_shell *s)
+static bool lags(const struct node_shell *s)
 {
     return s->catchup.state == NODE_SYNC_BEHIND || shell_disk_behind(s) ||
            shell_sole_obstacle(s) != NULL;
+}
+
+/* For whatever cause, such as its clock, its endpoints of L1, or a write that hangs. */
+static bool is_mute(const struct node_shell *s, int64_t at_ns, int64_t rounds)
+{
+    const int64_t round_ns = s->config.block_interval_ns + s->o.idle_wait_ns + s->config.delta_ns;
+    const int64_t active_ns = s->remote->active_ns, voted_ns = s->stats.voted_ns;
+    return at_ns - (voted_ns > active_ns ? voted_ns : active_ns) > rounds * round_ns;
+}
+
+/* Peers are of no use to such a node, so it waits and yields like one without them. */
+static bool is_hindered(const struct node_shell *s)
+{
+    return lags(s) || is_mute(s, shell_mono(s), MUTE_ROUNDS);
 }
 
 void shell_remote_frame(struct node_shell *s, uint32_t peer)
@@ -339,6 +358,16 @@ void shell_remote_frame(struct node_shell *s, uint32_t peer)
                       bft_set_find(sets.cur, &s->peers[peer].addr), shell_mono(s));
 }
 
+/* A node without peers casts no votes either, but it has not heard a quorum since. */
+static const char *why_it_yields(const struct shell_remote *r)
+{
+    if (lags(r->s))
+        return "this node lags, and yields to a standby";
+    return is_mute(r->s, r->yield.quorum_ns, MUTE_ROUNDS / 2)
+               ? "this node casts no votes, and yields to a standby"
+               : "it has no quorum of peers, and yields to a standby";
+}
+
 /* A node that has found the signer's guard too old is not attached, so it keeps its place. */
 static void on_yield_timer(evutil_socket_t fd, short what, void *arg)
 {
@@ -347,13 +376,13 @@ static void on_yield_timer(evutil_socket_t fd, short what, void *arg)
     struct bft_sets sets;
     (void)fd;
     (void)what;
+    if (s->view.mode != BFT_MODE_ACTIVE)
+        r->active_ns = shell_mono(s);
     bft_sets_get(s->replica, &sets);
     const uint16_t self = is_hindered(s) ? BFT_NO_SIGNER : bft_set_find(sets.cur, &s->self);
     if (r->attached && shell_yield_decide(&r->yield, sets.cur, self, s->view.final_height,
                                           bft_status_interval_ns(s->replica), shell_mono(s)))
-        node_signer_client_drop(
-            r->client, is_hindered(s) ? "this node lags, and yields to a standby"
-                                      : "it has no quorum of peers, and yields to a standby");
+        node_signer_client_drop(r->client, why_it_yields(r));
 }
 
 /* ---- signing */

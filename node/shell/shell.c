@@ -1,5 +1,6 @@
 #include "node/shell/shell.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -386,6 +387,18 @@ static bool is_halted(const struct node_shell *s, struct node_shell_error *e)
     return code != NODE_EXIT_OK;
 }
 
+/* It misses what the signer gives other nodes, so a key that is brought here must not sign by it.
+ */
+static enum td_error retire_copy(const struct node_shell *s, struct store_error *error)
+{
+    if (node_home_guard_check(s->o.guard_path, error) == TD_E_CANCELLED ||
+        node_home_guard_set_retired(s->o.guard_path, true) == 0)
+        return TD_OK;
+    (void)snprintf(error->text, sizeof error->text, "%.120s cannot be marked as a copy: %s",
+                   s->o.guard_path, strerror(errno));
+    return TD_E_IO;
+}
+
 static bool open_stores(struct node_shell *s, struct node_shell_error *e)
 {
     struct store_error error = {{0}};
@@ -402,8 +415,9 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
         enum td_error err = s->o.remote != NULL ? shell_remote_prepare(s, &error) : TD_OK;
         if (err == TD_OK)
             err = store_guard_open(&s->guard_file, s->o.guard_path, &id, &error);
-        if (err == TD_OK && s->o.remote == NULL)
-            err = node_home_guard_check(s->o.guard_path, &error);
+        if (err == TD_OK)
+            err = s->o.remote == NULL ? node_home_guard_check(s->o.guard_path, &error)
+                                      : retire_copy(s, &error);
         if (err == TD_OK)
             err = store_guard_reserve(s->guard_file, &error);
         if (err != TD_OK) {

@@ -47,7 +47,7 @@ class Home:
             raw = secret(self.path / "raw", f"0x{key:064x}\n")
             self.options["signer.password_file"] = "password"
             self.run(0, "keys", "import", "validator", raw, "--light", "--password-file", password)
-            self.run(0, "guard", "new")
+            self.run(0, "guard", "new", "--never-signed")
 
     def run(self, code, *arguments, bare=False):
         done = run(BINARY, *arguments, *([] if bare else flags(self.options)), "--home", self.path, code=code)
@@ -171,6 +171,7 @@ class RemoteSigner(unittest.TestCase):
         for node in nodes:
             node.options["signer.remote"] = f"{signer.id}@{signer.options['signer.listen']}"
         signer.start("signer")
+        self.signer = signer
         return nodes
 
     def test_a_node_without_peers_yields_to_its_standby(self):
@@ -202,12 +203,12 @@ class RemoteSigner(unittest.TestCase):
         self.assertIn("\ntandem_equivocations_seen_total 0\n", other.page("/metrics"))
         print(f"in {YIELDS} losses of all peers, the second block came after at most {max(waits):.1f} s")
 
-    def check_the_first_yields(self, hindered, standby):
+    def check_the_first_yields(self, hindered, standby, why="lags"):
         hindered.start()
         until("it has the key", lambda: "remote signer attached" in hindered.log())
         standby.start()
         until("the standby has it", lambda: "remote signer attached" in standby.log())
-        self.assertIn("lags, and yields to a standby", hindered.log())
+        self.assertIn(f"{why}, and yields to a standby", hindered.log())
 
     def test_a_node_that_the_start_check_holds_yields_to_its_standby(self):
         """The key alone is a quorum, so the node lacks no peers."""
@@ -227,6 +228,58 @@ class RemoteSigner(unittest.TestCase):
         other.start()
         until("a lead", lambda: other.head() > 40)
         self.check_the_first_yields(lagging, standby)
+
+    def test_a_node_that_casts_no_votes_yields_to_its_standby(self):
+        """It has peers and every block, but by its clock all proposals come from the future."""
+        genesis = TWO | {"blockIntervalMs": 1000, "validators": [SECOND | {"stake": 9}, *GENESIS["validators"]]}
+        (late, standby), other = self.share_a_signer(genesis), Home(self, "other", key=2)
+        late.options["p2p.peers"] = standby.options["p2p.peers"] = f"{other.id}@{other.options['p2p.listen']}"
+        late.options["fault.enabled"] = "true"
+        (late.path / "fault").mkdir()
+        (late.path / "fault/clock").write_text("-3600000\n")
+        other.start()
+        self.check_the_first_yields(late, standby, "casts no votes")
+        until("its votes", lambda: standby.duty() == "signing")
+
+    def test_a_copy_of_the_guard_stands_in_only_for_what_it_knows(self):
+        first, second = self.share_a_signer(GENESIS)
+        second.options["p2p.peers"] = f"{first.id}@{first.options['p2p.listen']}"
+        first.start()
+        first.grow()
+        second.start()
+        second.grow()
+        second.stop()
+        self.assertIn("has sent no signature", second.run(66, "guard", "export"))
+        # The signer's machine is gone, and the operator gives the standby a backup of the key.
+        del second.options["signer.remote"]
+        second.options["signer.password_file"] = password = secret(second.path / "password", "open\n")
+        second.run(0, "keys", "import", "validator", self.signer.path / "raw", "--light", "--password-file", password)
+        second.start()
+        until("an end or a start", lambda: second.process.poll() is not None or second.page("/status"))
+        self.assertEqual(second.process.poll(), 80)
+        self.assertIn("copy of a remote signer's", second.process.text())
+
+    def test_the_node_that_signed_last_has_the_whole_history(self):
+        """Only the first node times out, since the second takes over within a round."""
+        first, second = self.share_a_signer(TWO | {"deltaMs": 2000})
+        signer, other = self.signer, Home(self, "other", key=2)
+        first.options["p2p.peers"] = second.options["p2p.peers"] = f"{other.id}@{other.options['p2p.listen']}"
+        other.start()
+        first.start()
+        first.grow()
+        other.stop()
+        until("a timeout", lambda: first.duty() == "not_signing")
+        other.start()
+        first.grow()
+        second.start()
+        second.grow()
+        first.stop()
+        second.grow()
+        for home in second, signer:
+            home.stop()
+        copy, original = (json.loads(home.run(0, "guard", "show", "--json")) for home in (second, signer))
+        self.assertIsNotNone(original["timeout"])
+        self.assertEqual(copy["timeout"], original["timeout"])
 
     def test_commands_on_a_home_without_the_key(self):
         signer, node = self.signer, self.node
