@@ -26,9 +26,7 @@
 #define START_DEADLINE_S 30
 #define ERROR_BYTES 256u
 #define POINT_BYTES 65u /* 0x04, x and y */
-
-/* The curve's object identifier, 1.3.132.0.10, in DER. */
-static const uint8_t SECP256K1[] = {0x06, 0x05, 0x2B, 0x81, 0x04, 0x00, 0x0A};
+#define ID_BYTES_MAX 256u
 
 struct node_token {
     struct td_secp_token base; /* first */
@@ -50,6 +48,8 @@ struct node_token {
     CK_FUNCTION_LIST *module;   /* of the session; NULL: there is none */
     CK_SESSION_HANDLE session;
     CK_OBJECT_HANDLE key;
+    uint8_t id[ID_BYTES_MAX]; /* CKA_ID of the key that the URI names */
+    CK_ULONG id_len;
     CK_FLAGS flags;
     char serial[NODE_TOKEN_SERIAL_BYTES];
     bool has_pub, is_pin_refused;
@@ -146,9 +146,11 @@ static enum td_error open_session(struct node_token *t)
     if (err != TD_OK)
         return err;
     for (CK_FUNCTION_LIST **m = t->modules; *m != NULL; m++) {
-        CK_ULONG count = SLOTS_MAX;
+        CK_ULONG count = SLOTS_MAX, counted;
         CK_TOKEN_INFO info;
-        if (!is_named_module(t, *m) || (*m)->C_GetSlotList(CK_TRUE, slots, &count) != CKR_OK)
+        /* By the standard, a module looks for new devices only when it is asked for their count. */
+        if (!is_named_module(t, *m) || (*m)->C_GetSlotList(CK_TRUE, NULL, &counted) != CKR_OK ||
+            (*m)->C_GetSlotList(CK_TRUE, slots, &count) != CKR_OK)
             continue;
         for (CK_ULONG i = 0; i < count; i++) {
             if (!is_named_slot(t, *m, slots[i]) ||
@@ -178,22 +180,35 @@ static enum td_error open_session(struct node_token *t)
     return TD_OK;
 }
 
-/* TD_E_NOTFOUND: none is visible. */
+/* Fills *count with how many objects fit, of two at most. */
+static CK_RV search(struct node_token *t, CK_OBJECT_HANDLE found[2], CK_ULONG *count,
+                    CK_ATTRIBUTE *wanted, CK_ULONG wanted_count)
+{
+    CK_RV rv = t->module->C_FindObjectsInit(t->session, wanted, wanted_count);
+    *count = 0;
+    /* A module may return fewer at a time than there is room for. */
+    for (CK_ULONG got = 1; rv == CKR_OK && got > 0 && *count < 2; *count += got)
+        rv = t->module->C_FindObjects(t->session, found + *count, 2u - *count, &got);
+    (void)t->module->C_FindObjectsFinal(t->session);
+    return rv;
+}
+
+/* The keys of a pair may have different labels, so one that the URI does not name is found by the
+ * other's id.  TD_E_NOTFOUND: none is visible. */
 static enum td_error find_object(struct node_token *t, CK_OBJECT_CLASS class, CK_OBJECT_HANDLE *out)
 {
     static const CK_ATTRIBUTE_TYPE NAMES[] = {CKA_LABEL, CKA_ID};
     const char *kind = class == CKO_PUBLIC_KEY ? "public" : "private";
     CK_ATTRIBUTE wanted[3] = {{CKA_CLASS, &class, sizeof class}};
     CK_OBJECT_HANDLE found[2];
-    CK_ULONG wanted_count = 1, count = 0;
+    CK_ULONG wanted_count = 1, count;
     for (size_t i = 0; i < sizeof NAMES / sizeof NAMES[0]; i++)
         if (p11_kit_uri_get_attribute(t->uri, NAMES[i]) != NULL)
             wanted[wanted_count++] = *p11_kit_uri_get_attribute(t->uri, NAMES[i]);
-    CK_RV rv = t->module->C_FindObjectsInit(t->session, wanted, wanted_count);
-    /* A module may return fewer at a time than there is room for. */
-    for (CK_ULONG got = 1; rv == CKR_OK && got > 0 && count < 2; count += got)
-        rv = t->module->C_FindObjects(t->session, found + count, 2u - count, &got);
-    (void)t->module->C_FindObjectsFinal(t->session);
+    CK_RV rv = search(t, found, &count, wanted, wanted_count);
+    wanted[1] = (CK_ATTRIBUTE){CKA_ID, t->id, t->id_len};
+    if (rv == CKR_OK && count == 0 && t->id_len > 0)
+        rv = search(t, found, &count, wanted, 2);
     if (rv != CKR_OK)
         return fail_call(t, "C_FindObjects", rv);
     if (count == 0)
@@ -201,34 +216,46 @@ static enum td_error find_object(struct node_token *t, CK_OBJECT_CLASS class, CK
     if (count > 1)
         return fail(t, TD_E_MALFORMED, "several %s keys match; name one by id=%%01 or the like",
                     kind);
+    CK_ATTRIBUTE id = {CKA_ID, t->id, sizeof t->id};
+    if (t->id_len == 0 && t->module->C_GetAttributeValue(t->session, found[0], &id, 1) == CKR_OK &&
+        id.ulValueLen <= sizeof t->id)
+        t->id_len = id.ulValueLen;
     *out = found[0];
     return TD_OK;
 }
 
+/* The point decides, since CKA_EC_PARAMS may be an identifier, a name or the curve's parameters. */
+static bool take_point(struct node_token *t, const uint8_t xy[POINT_BYTES - 1u])
+{
+    struct td_pubkey compressed = {{(uint8_t)(2u | (xy[63] & 1u))}};
+    struct td_addr addr;
+    struct td_hash hash;
+    memcpy(compressed.b + 1, xy, 32);
+    if (td_secp_pub_decode(t->secp, &t->base.pub, &compressed) != TD_OK)
+        return false;
+    td_secp_pub_addr(t->secp, &addr, &t->base.pub); /* which hashes the y that fits this x */
+    td_keccak256(&hash, xy, POINT_BYTES - 1u);
+    return memcmp(addr.b, hash.b + TD_HASH_BYTES - TD_ADDR_BYTES, TD_ADDR_BYTES) == 0;
+}
+
 static enum td_error read_public_key(struct node_token *t)
 {
-    uint8_t curve[sizeof SECP256K1], point[2u + POINT_BYTES];
-    CK_ATTRIBUTE values[] = {{CKA_EC_PARAMS, curve, sizeof curve},
-                             {CKA_EC_POINT, point, sizeof point}};
+    uint8_t point[2u + POINT_BYTES];
+    CK_ATTRIBUTE value = {CKA_EC_POINT, point, sizeof point};
     CK_OBJECT_HANDLE object = 0;
-    struct td_pubkey compressed;
     const enum td_error err = find_object(t, CKO_PUBLIC_KEY, &object);
     if (err != TD_OK)
         return err;
-    const CK_RV rv = t->module->C_GetAttributeValue(t->session, object, values, 2);
+    const CK_RV rv = t->module->C_GetAttributeValue(t->session, object, &value, 1);
     if (rv != CKR_OK && rv != CKR_BUFFER_TOO_SMALL && rv != CKR_ATTRIBUTE_TYPE_INVALID)
         return fail_call(t, "C_GetAttributeValue", rv);
-    if (rv != CKR_OK || values[0].ulValueLen != sizeof curve ||
-        memcmp(curve, SECP256K1, sizeof curve) != 0)
-        return fail(t, TD_E_MALFORMED, "the key is not on the curve secp256k1; make one that is");
     /* The standard wraps the point in an octet string, and some modules do not. */
-    if (values[1].ulValueLen != sizeof point && values[1].ulValueLen != POINT_BYTES)
-        return fail(t, TD_E_MALFORMED, "the token's public key has no point of 65 bytes");
-    const uint8_t *xy = point + (values[1].ulValueLen == sizeof point ? 3 : 1);
-    compressed.b[0] = (uint8_t)(2u | (xy[63] & 1u));
-    memcpy(compressed.b + 1, xy, 32);
-    t->has_pub = td_secp_pub_decode(t->secp, &t->base.pub, &compressed) == TD_OK;
-    return t->has_pub ? TD_OK : fail(t, TD_E_MALFORMED, "the token's public key is malformed");
+    t->has_pub = rv == CKR_OK &&
+                 (value.ulValueLen == sizeof point || value.ulValueLen == POINT_BYTES) &&
+                 take_point(t, point + value.ulValueLen - (POINT_BYTES - 1u));
+    return t->has_pub
+               ? TD_OK
+               : fail(t, TD_E_MALFORMED, "the key is not on the curve secp256k1; make one that is");
 }
 
 static enum td_error read_token(struct node_token *t)
@@ -276,11 +303,14 @@ static enum td_error log_in(struct node_token *t)
                     "the PIN is empty, and was not tried; only a file's first line counts");
     if (td_text_trim(td_bytes_of(t->pin, t->pin_len)).len != t->pin_len)
         return fail(t, TD_E_RANGE, "the PIN has white space around it, and was not tried");
-    enum td_error err = present_pin(t, CKU_USER);
+    const bool has_pin = (t->flags & (CKF_LOGIN_REQUIRED | CKF_USER_PIN_INITIALIZED)) != 0;
+    enum td_error err = has_pin ? present_pin(t, CKU_USER) : TD_OK;
     if (err == TD_OK && !t->has_pub)
         err = read_public_key(t);
-    if (err == TD_OK)
+    if (err == TD_OK || err == TD_E_NOTFOUND)
         err = find_object(t, CKO_PRIVATE_KEY, &t->key);
+    if (err == TD_OK && !t->has_pub) /* by the private key's id */
+        err = read_public_key(t);
     if (err == TD_OK && t->module->C_GetAttributeValue(t->session, t->key, &always, 1) != CKR_OK)
         t->always_authenticates = CK_FALSE;
     return err;
@@ -311,12 +341,26 @@ static enum td_error sign_once(struct node_token *t)
                                       : fail(t, TD_E_MALFORMED, "its signature has %lu bytes", len);
 }
 
+/* A module may connect to its device only at its start. */
+static void restart_modules(struct node_token *t)
+{
+    close_session(t);
+    for (CK_FUNCTION_LIST **m = t->modules; m != NULL && *m != NULL; m++) {
+        (void)p11_kit_module_finalize(*m);
+        (void)p11_kit_module_initialize(*m);
+    }
+}
+
 /* A token on a network ends idle sessions, and one on a cable may have been put back. */
 static enum td_error sign(struct node_token *t)
 {
     if (t->module != NULL && t->key != CK_INVALID_HANDLE && sign_once(t) == TD_OK)
         return TD_OK;
-    const enum td_error err = renew_session(t);
+    enum td_error err = renew_session(t);
+    if (err == TD_E_BUSY && !atomic_load(&t->is_pin_in_doubt)) {
+        restart_modules(t);
+        err = renew_session(t);
+    }
     return err == TD_OK ? sign_once(t) : err;
 }
 

@@ -7,6 +7,9 @@
  *     b  its beginning takes 7 s       f  all its sessions are taken
  *     o  only read-write sessions      p  it is protected against writes
  *     e  a session expires after each signature
+ *     a  it appears only when the slots are counted
+ *     d  the device is lost at the first signature, until the module is initialized again
+ *     n  it has no PIN                 x  it describes the curve by explicit parameters
  *
  * Each login adds a dot to the file $TOKEN_LOGINS, and each closed session a dash. */
 #define _POSIX_C_SOURCE 200809L
@@ -14,10 +17,13 @@
 #include <p11-kit/pkcs11.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 static CK_FUNCTION_LIST own, *real;
+static unsigned starts;
+static bool are_slots_counted, is_lost;
 
 static int fault(void)
 {
@@ -39,6 +45,8 @@ static CK_RV begin(void *arguments)
 {
     if (fault() == 'b')
         sleep(7);
+    starts++;
+    is_lost = false;
     return real->C_Initialize(arguments);
 }
 
@@ -46,9 +54,35 @@ static CK_RV open_session(CK_SLOT_ID slot, CK_FLAGS flags, void *data, CK_NOTIFY
                           CK_SESSION_HANDLE *out)
 {
     const bool writes = (flags & CKF_RW_SESSION) != 0;
+    if (is_lost)
+        return CKR_DEVICE_ERROR;
     if (fault() == (writes ? 'p' : 'o'))
         return writes ? CKR_TOKEN_WRITE_PROTECTED : CKR_FUNCTION_FAILED;
-    return real->C_OpenSession(slot, flags, data, notify, out);
+    const CK_RV rv = real->C_OpenSession(slot, flags, data, notify, out);
+    if (rv == CKR_OK && fault() == 'n') {
+        note('.');
+        (void)real->C_Login(*out, CKU_USER, (CK_BYTE *)getenv("TOKEN_PIN"),
+                            strlen(getenv("TOKEN_PIN")));
+    }
+    return rv;
+}
+
+static CK_RV describe(CK_SLOT_ID slot, CK_TOKEN_INFO *out)
+{
+    const CK_RV rv = real->C_GetTokenInfo(slot, out);
+    if (fault() == 'n')
+        out->flags &= ~(CKF_LOGIN_REQUIRED | CKF_USER_PIN_INITIALIZED);
+    return rv;
+}
+
+/* Explicit parameters take some 200 bytes. */
+static CK_RV read_values(CK_SESSION_HANDLE session, CK_OBJECT_HANDLE object, CK_ATTRIBUTE *values,
+                         CK_ULONG count)
+{
+    for (CK_ULONG i = 0; i < count; i++)
+        if (values[i].type == CKA_EC_PARAMS && fault() == 'x')
+            return CKR_BUFFER_TOO_SMALL;
+    return real->C_GetAttributeValue(session, object, values, count);
 }
 
 static CK_RV close_session(CK_SESSION_HANDLE session)
@@ -59,7 +93,8 @@ static CK_RV close_session(CK_SESSION_HANDLE session)
 
 static CK_RV list_slots(CK_BBOOL present, CK_SLOT_ID *slots, CK_ULONG *count)
 {
-    if (fault() != 'r')
+    are_slots_counted |= slots == NULL;
+    if (fault() != 'r' && (fault() != 'a' || are_slots_counted))
         return real->C_GetSlotList(present, slots, count);
     *count = 0;
     return CKR_OK;
@@ -69,6 +104,8 @@ static CK_RV log_in(CK_SESSION_HANDLE session, CK_USER_TYPE user, CK_BYTE *pin, 
 {
     if (fault() == 'f')
         return CKR_SESSION_COUNT;
+    if (fault() == 'n')
+        return CKR_USER_PIN_NOT_INITIALIZED;
     note('.');
     while (fault() == 'l')
         sleep(1);
@@ -79,7 +116,8 @@ static CK_RV sign(CK_SESSION_HANDLE session, CK_BYTE *data, CK_ULONG len, CK_BYT
                   CK_ULONG *out_len)
 {
     const int letter = fault();
-    if (letter == 'r')
+    is_lost = letter == 'd' && starts == 1;
+    if (letter == 'r' || is_lost)
         return CKR_DEVICE_REMOVED;
     while (letter == 'h' && fault() == 'h')
         sleep(1);
@@ -107,6 +145,8 @@ CK_RV C_GetFunctionList(CK_FUNCTION_LIST **out)
     own.C_OpenSession = open_session;
     own.C_CloseSession = close_session;
     own.C_GetSlotList = list_slots;
+    own.C_GetTokenInfo = describe;
+    own.C_GetAttributeValue = read_values;
     own.C_Login = log_in;
     own.C_Sign = sign;
     *out = &own;

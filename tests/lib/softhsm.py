@@ -21,7 +21,7 @@ class SoftHsm:
         self.pin = secret(folder / "pin", PIN + "\n")
         (folder / "logins").touch()
         os.environ.update(SOFTHSM2_CONF=f"{folder}/softhsm2.conf", TOKEN_MODULE=MODULE, TOKEN_FAULT=f"{folder}/fault",
-                          TOKEN_LOGINS=f"{folder}/logins")
+                          TOKEN_LOGINS=f"{folder}/logins", TOKEN_PIN=PIN)
 
     def add_token(self, label="tandem"):
         run("softhsm2-util", "--init-token", "--free", "--label", label, "--pin", PIN, "--so-pin", "13579135")
@@ -43,6 +43,12 @@ class SoftHsm:
         run("softhsm2-util", "--import", pem, "--token", "tandem", "--pin", PIN, "--label", name, "--id",
             f"{self.keys:02x}")
         return self.uri(name)
+
+    def relabel_public_key(self, name, label):
+        tool = "pkcs11-tool", "--module", MODULE, "--token-label", "tandem", "--pin", PIN, "--type", "pubkey"
+        run(*tool, "--read-object", "--label", name, "-o", self.folder / "public.der")
+        run(*tool, "--delete-object", "--label", name)
+        run(*tool, "--write-object", self.folder / "public.der", "--label", label, "--id", f"{self.keys:02x}")
 
     def fault(self, name=""):
         """A word that begins with a letter of tests/jitter/token.c, or none."""

@@ -27,6 +27,10 @@ HABITS = (("only read-write", (), "AWS CloudHSM with SDK 5"),
           ("protected", (), "any write-protected token"),
           ("expiring", (), "YubiHSM 2, with an idle session"),
           ("beginning slowly", (), "a module that first reads all objects"),
+          ("appearing", (), "a module that finds devices when the slots are counted, as the standard allows"),
+          ("device lost", (), "a module that connects to its device only at its start"),
+          ("no PIN", (), "a token that needs no login"),
+          ("xplicit", (), "a curve that is stored by its parameters, as the standard allows"),
           ("", ("--always-auth",), "the signature key of a PIV card"))
 
 
@@ -58,12 +62,18 @@ class Keys(WithToken):
         self.hsm.generate("twice")
         for uri, code, words in ((self.hsm.generate("p256", "prime256v1"), 78, "not on the curve secp256k1"),
                                  (self.hsm.generate("twice"), 78, "several public keys"),
-                                 (self.hsm.uri("nothing"), 78, "no such public key"),
+                                 (self.hsm.uri("nothing"), 78, "no such private key"),
                                  (self.uri.replace("tandem;", "other;"), 69, "no such token"),
                                  (self.uri.replace("object", "key"), 78, "unknown attribute"),
                                  (self.uri + ".missing", 78, ".missing")):
             self.assertIn(words, self.account(uri, code=code), uri)
         self.account(self.hsm.uri("twice").replace("?", ";id=%02?"))
+
+    def test_either_label_names_a_pair_whose_labels_differ(self):
+        """As on PIV cards, where only the id is common."""
+        self.hsm.relabel_public_key("account", "public")
+        for label in "account", "public":
+            self.assertIn(Key(KEY).address.lower(), self.account(self.hsm.uri(label)).lower())
 
     def test_no_pin_goes_to_a_token_that_may_be_another(self):
         self.hsm.add_token()
