@@ -245,7 +245,7 @@ bool node_l1_watch_step(struct node_l1_watch *w)
 static bool rest(struct node_l1_watch *w, bool more)
 {
     struct timespec until;
-    clock_gettime(CLOCK_REALTIME, &until);
+    clock_gettime(CLOCK_MONOTONIC, &until);
     until.tv_nsec += TICK_MS * 1000000L;
     until.tv_sec += until.tv_nsec / 1000000000L;
     until.tv_nsec %= 1000000000L;
@@ -488,7 +488,11 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
         return TD_E_IO;
     }
     pthread_mutex_init(&w->mutex, NULL);
-    pthread_cond_init(&w->wake, NULL);
+    pthread_condattr_t monotonic; /* a wall clock that is set back would lengthen a rest */
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&w->wake, &monotonic);
+    pthread_condattr_destroy(&monotonic);
     if (config->stepped || pthread_create(&w->thread, NULL, run, w) == 0)
         return TD_OK;
     pthread_cond_destroy(&w->wake);

@@ -1,5 +1,5 @@
 /* node/watch/watch.h against an L1 that is a thread of this test: one block has all requests. */
-#define _POSIX_C_SOURCE 200809L
+#define _DEFAULT_SOURCE /* syscall */
 #include <arpa/inet.h>
 #include <criterion/criterion.h>
 #include <jansson.h>
@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -327,6 +328,26 @@ Test(l1_watch, a_final_block_that_changes_is_reported)
     begin(0, 32);
     cr_assert_eq(take_all(), 1);
     cr_expect_eq(atomic_load(&alarms), 0);
+    atomic_store(&fork_number, 1u);
+    UNTIL(atomic_load(&alarms) == 1);
+}
+
+static atomic_int wall_lead_s;
+
+/* To a wait, a reading that is ahead of the kernel's is as if the clock had been set back since. */
+int clock_gettime(clockid_t clock, struct timespec *out)
+{
+    const int result = (int)syscall(SYS_clock_gettime, clock, out);
+    if (clock == CLOCK_REALTIME)
+        out->tv_sec += atomic_load(&wall_lead_s);
+    return result;
+}
+
+Test(l1_watch, a_clock_that_is_set_back_does_not_stop_it)
+{
+    atomic_store(&wall_lead_s, 3600);
+    begin(0, 32);
+    cr_assert_eq(take_all(), 1);
     atomic_store(&fork_number, 1u);
     UNTIL(atomic_load(&alarms) == 1);
 }
