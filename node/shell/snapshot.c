@@ -262,6 +262,19 @@ static void make_drop(struct node_job *job)
     free(job);
 }
 
+static void warn(const struct shell_snapshots *n, enum td_error err)
+{
+    const struct td_log_field why = TD_LOG_STR("why", node_snapshot_making_why(err));
+    td_log_put(n->s->o.log,
+               &(struct td_log_event){.level = TD_LOG_WARN,
+                                      .mod = "snapshot",
+                                      .msg = "cannot make a snapshot",
+                                      .code = NODE_T_NO_SNAPSHOT,
+                                      .hint = "check the disk; pruning waits for the next one",
+                                      .fields = &why,
+                                      .field_count = 1});
+}
+
 static void make_done(struct node_job *job)
 {
     struct make_job *q = (struct make_job *)job;
@@ -272,6 +285,9 @@ static void make_done(struct node_job *job)
     if (q->finish && q->err == TD_OK) {
         TD_LOG(n->s->o.log, TD_LOG_INFO, "snapshot", "made", TD_LOG_U64("h", q->height));
         shell_snapshot_publish(n, q->height);
+    } else if (q->err == TD_E_IO || q->err == TD_E_CORRUPT || q->err == TD_E_NOMEM ||
+               q->err == TD_E_LIMIT) { /* the next one will hardly fare better */
+        warn(n, q->err);
     } else if (q->err != TD_OK && !(q->finish && q->err == TD_E_NOTFOUND)) {
         TD_LOG(n->s->o.log, TD_LOG_INFO, "snapshot", "not made this time",
                TD_LOG_STR("why", node_snapshot_making_why(q->err)));

@@ -32,6 +32,14 @@ __attribute__((format(printf, 2, 3))) static bool refuse(char why[NODE_DA_WHY_BY
     return false;
 }
 
+/* The same for a fault of this member's own, which log and health then show. */
+static bool fail(struct node_da_member *m, char why[NODE_DA_WHY_BYTES], const char *what,
+                 const char *cause)
+{
+    (void)refuse(m->failure, "it cannot %s: %s", what, cause);
+    return refuse(why, "%s", m->failure);
+}
+
 static void warn(const struct node_da_member *m, uint16_t code, const char *message,
                  const char *why)
 {
@@ -208,8 +216,10 @@ bool node_da_member_follow(struct node_da_member *m)
         return m->snapshot.making;
     const bool good = (!due || poll_l1(m, why)) && follow_state(m, why) &&
                       (m->state.batches < m->status.committed || follow_final(m, why));
-    if (!good && strcmp(why, m->trouble) != 0)
-        warn(m, NODE_T_DA_BEHIND, "this member cannot follow L1", why);
+    if (good)
+        memcpy(why, m->failure, sizeof why);
+    if (why[0] != '\0' && strcmp(why, m->trouble) != 0)
+        warn(m, NODE_T_DA_BEHIND, "this member cannot sign", why);
     memcpy(m->trouble, why, sizeof why);
     return m->snapshot.making || (good && (m->state.batches < m->status.committed ||
                                            m->final.batches < m->status.finalized));
@@ -287,12 +297,14 @@ static bool apply(struct node_da_member *m, char why[NODE_DA_WHY_BYTES])
 {
     const struct node_archive_batch *b = &m->offered.batch;
     if (node_da_store_put(m->config.folder, &m->offered) != TD_OK)
-        return refuse(why, "it cannot store the records: %s", strerror(errno));
+        return fail(m, why, "store the records", strerror(errno));
     if (td_hash_eq(&m->state.hash, &b->hash))
         return true;
     const enum td_error err = node_da_replica_apply(&m->state, b);
     if (err == TD_OK)
         return true;
+    if (err == TD_E_IO)
+        return fail(m, why, "store its state", m->state.why);
     (void)refuse(why, "%s", m->state.why);
     if (err == TD_E_CORRUPT) {
         m->false_batch = b->hash;
@@ -314,7 +326,8 @@ static bool sign(struct node_da_member *m, struct td_sig *out, char why[NODE_DA_
                                  &b->hash) != TD_OK)
         return refuse(why, "L1: %s", l1_rpc_why(m->l1.rpc));
     if (td_secp_sign(m->secp, &m->key, &digest, out) != TD_OK)
-        return refuse(why, "signing failed");
+        return fail(m, why, "use its key", td_secp_sign_error(&m->key));
+    m->failure[0] = '\0';
     m->signatures++;
     TD_LOG(m->config.log, TD_LOG_INFO, "da", "batch signed", TD_LOG_U64("batch", b->closed.number),
            TD_LOG_U64("chunks", m->offered.record_count));
@@ -361,7 +374,7 @@ bool node_da_member_put(struct node_da_member *m, struct td_bytes chunk,
         const struct l1_chunk_record *record = &m->offered.records[i];
         if (td_hash_eq(&record->hash, &hash) && record->length == chunk.len)
             return node_da_store_put_chunk(m->config.folder, chunk) == TD_OK ||
-                   refuse(why, "it cannot store the chunk: %s", strerror(errno));
+                   fail(m, why, "store the chunk", strerror(errno));
     }
     return refuse(why, "this is no chunk of the batch that was offered last");
 }

@@ -45,7 +45,8 @@ struct node_da_member {
     struct node_l1_at l1;
     struct abi_status status; /* at l1.head, like the committee */
     struct node_l1_committee committee;
-    char trouble[NODE_DA_WHY_BYTES]; /* why it cannot follow L1; empty: it can */
+    char trouble[NODE_DA_WHY_BYTES]; /* why it cannot follow L1, or `failure`; empty: it can sign */
+    char failure[NODE_DA_WHY_BYTES]; /* of its disk or token, since its last signature */
 
     struct node_l1_fetched offered; /* the last offer that L1 confirmed: its chunks are taken */
     struct td_hash false_batch;     /* the last one that failed the checks, and why */

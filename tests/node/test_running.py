@@ -70,6 +70,13 @@ class Running(unittest.TestCase):
         reply = Client(f"http://{self.servers['rpc.http']}").reply("eth_getBalance", ADDRESS, "0x1")
         self.assertEqual(reply, response({"id": 1}, {"result": "0x0"}))
 
+    def test_a_snapshot_that_cannot_be_written_is_a_warning(self):
+        self.init(GENESIS | {"blockIntervalMs": 20, "epochLength": 64}, "quick")
+        (self.home / "data/chain.db.snapshot-making/in-the-way").mkdir(parents=True)
+        self.start("--storage.snapshot_blocks=64", "--mempool.idle_wait=0s")
+        until("an attempt", lambda: " snapshot " in self.log())
+        self.assertIn("T1217", self.log())
+
     def test_the_guest_check_stops_a_node_whose_guest_disagrees(self):
         build, image = pathlib.Path(BINARY).parent, self.folder / "tandem-guest.elf"
         start = shutil.copy(BINARY, self.folder), "start", "--home", self.home, *self.flags, "--node.guest_check=true"

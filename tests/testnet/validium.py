@@ -96,6 +96,11 @@ class Walk:
         assert rpc("tandem_attestData", certified, records) == {"missing": [0]}
         refused("offered last", rpc, "tandem_putChunk", flipped(chunk, 1))
         assert rpc("tandem_attestData", certified, records) == {"missing": [0]}
+        chunks = member_home(net, 3) / "data/da/chunks"
+        away = chunks.rename(chunks.with_name("away"))
+        refused("cannot store", rpc, "tandem_putChunk", chunk)
+        wait_for("health says so", lambda: "cannot store" in page(f"{rpc}/healthz")[1])
+        away.rename(chunks)
         assert rpc("tandem_putChunk", chunk)
 
         self.kill_member()
