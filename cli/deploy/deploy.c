@@ -35,21 +35,6 @@ struct deploying {
 
 /* ---- sending */
 
-static enum l1_need need(void *ctx, const char *key, const struct l1_head *at)
-{
-    struct deploying *d = ctx;
-    struct l1_sender_state state;
-    (void)at;
-    if (strncmp(key, d->prefix, strlen(d->prefix)) != 0)
-        return L1_NEED_LATER;
-    if (d->plan->by_factory)
-        return L1_NEED_YES;
-    const uint64_t step = strtoull(key + sizeof KEY_PREFIX - 1u, NULL, 10);
-    l1_sender_state(d->txmgr.sender, &state);
-    d->displaced = d->displaced || state.next_nonce > step;
-    return state.next_nonce == step ? L1_NEED_YES : L1_NEED_LATER;
-}
-
 static void key_of(char out[STORE_OUTBOX_KEY_BYTES], const struct deploying *d, uint32_t step)
 {
     if (d->repeats[step] > 0)
@@ -60,6 +45,33 @@ static void key_of(char out[STORE_OUTBOX_KEY_BYTES], const struct deploying *d, 
     else
         snprintf(out, STORE_OUTBOX_KEY_BYTES, KEY_PREFIX "%" PRIu32 " %s", step,
                  d->plan->steps[step].name);
+}
+
+/* What an earlier run has queued and this one leaves out, such as a gift, must stay unsent. */
+static bool is_planned(const struct deploying *d, const char *key)
+{
+    char planned[STORE_OUTBOX_KEY_BYTES];
+    for (uint32_t i = 0; i < d->plan->count; i++) {
+        key_of(planned, d, i);
+        if (strcmp(planned, key) == 0)
+            return true;
+    }
+    return false;
+}
+
+static enum l1_need need(void *ctx, const char *key, const struct l1_head *at)
+{
+    struct deploying *d = ctx;
+    struct l1_sender_state state;
+    (void)at;
+    if (!is_planned(d, key))
+        return L1_NEED_LATER;
+    if (d->plan->by_factory)
+        return L1_NEED_YES;
+    const uint64_t step = strtoull(key + sizeof KEY_PREFIX - 1u, NULL, 10);
+    l1_sender_state(d->txmgr.sender, &state);
+    d->displaced = d->displaced || state.next_nonce > step;
+    return state.next_nonce == step ? L1_NEED_YES : L1_NEED_LATER;
 }
 
 static int misplaced(const struct deploying *d, const struct node_l1_step *s)

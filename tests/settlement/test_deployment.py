@@ -575,6 +575,20 @@ class NewChain(Case):
                 "--home", self.homes[0], "--l1", self.url, "--l1.confirmations", "latest", stdin=terminal,
                 stderr=terminal, code=code, timeout=PATIENCE_S)
 
+    def test_a_gift_that_was_only_queued_is_left_out(self):
+        self.start_l1()
+        self.deploy()
+        self.verify(code=1)  # for the addresses; the backing is not paid
+        create, gift = ["chain", "create", *self.found("gifted")], 77 * ETHER
+        self.pass_time(0)
+        with Endpoint(self.url, lambda _, params: hex(gift) in str(params) and 503) as endpoint, Process(
+                TANDEM, *create, "--fund", gift, "--home", self.homes[0], "--l1.endpoints", endpoint.url,
+                "--l1.confirmations", "latest") as command:
+            command.says("no gas estimate")
+        before = self.l1.balance(CREATOR)
+        self.tandem(*create)
+        self.assertLess(before - self.l1.balance(CREATOR), ETHER)
+
     def test_the_capacity_is_declared_from_the_start(self):
         self.start_l1()
         self.at = {}
