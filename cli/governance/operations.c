@@ -354,6 +354,25 @@ static bool put_execute(struct l1_session *s, struct td_writer *w, uint8_t *room
 
 /* ---- execute and cancel */
 
+/* The timelock keeps whatever the calls do not take. */
+static bool check_value(struct l1_session *s, const json_t *operation, struct td_wei sent)
+{
+    char text[NODE_AMOUNT_TEXT_BYTES];
+    const json_t *calls = json_object_get(operation, "calls");
+    for (size_t i = 0; i < json_array_size(calls); i++) {
+        const char *value = text_of(json_array_get(calls, i), "value");
+        struct td_wei taken;
+        if (td_wei_parse(&taken, value, strlen(value)) != TD_OK ||
+            td_wei_sub(&sent, &sent, &taken) != TD_OK)
+            return true;
+    }
+    return td_wei_is_zero(&sent) ||
+           session_fail(s, NODE_EXIT_CHECK_FAILED,
+                        "it would be lost: the operation takes %s less than is sent along, and "
+                        "the timelock keeps the rest\nSend at most what its calls take",
+                        node_amount_print(text, &sent));
+}
+
 /* The one whose id begins with `word`; NULL after a complaint. */
 static const json_t *choose(struct l1_session *s, const json_t *pending, const char *word)
 {
@@ -388,7 +407,7 @@ bool gov_show_pending(struct l1_session *s, const struct td_hash *id)
 }
 
 static bool put_call(struct l1_session *s, struct td_writer *w, uint8_t *room,
-                     const struct node_l1_timelock *timelock, bool execute)
+                     const struct node_l1_timelock *timelock, bool execute, struct td_wei value)
 {
     char when[NODE_ERA_WHEN_BYTES];
     struct node_l1_at at;
@@ -407,7 +426,7 @@ static bool put_call(struct l1_session *s, struct td_writer *w, uint8_t *room,
                                 "the delay is not over\nRun this again from %s",
                                 node_era_when(when, time, at.head.time));
         } else {
-            good = put_execute(s, w, room, operation);
+            good = check_value(s, operation, value) && put_execute(s, w, room, operation);
         }
     }
     json_decref(pending);
@@ -438,7 +457,7 @@ static bool act(struct l1_session *s, uint8_t *room, bool execute)
         /* The outbox has the call, and the operation may be gone.  Should that transaction revert,
          * the next try must be refused: the timelock would accept an empty call. */
         abi_timelock_cancel(&w, (struct td_hash){{0}});
-    } else if (!put_call(s, &w, room, &timelock, execute)) {
+    } else if (!put_call(s, &w, room, &timelock, execute, step.call.value)) {
         session_end(s);
         return false;
     }

@@ -489,13 +489,23 @@ bool gov_schedule_operation(struct l1_session *s, const struct gov_operation *op
         session_say(s, "id    %s", id);
         return gov_print_call(s, &step.call);
     }
-    if (!session_begin(s, "gov schedule %s", id) || !session_started(s, &step, &started))
+    /* By the first salt, or a run after the operation's execution would schedule another. */
+    char first[TD_HASH_TEXT_BYTES];
+    const struct td_writer unsalted = put_operation(s, op, 0, NULL);
+    const struct td_hash first_id = node_l1_operation_id(&unsalted);
+    td_hash_print(first, &first_id);
+    if (!session_begin(s, "gov schedule %s", first) || !session_started(s, &step, &started))
         return false;
+    step.call.data = td_bytes_of(s->calldata, put_operation(s, op, slot.salt, &delay_s).len);
     if ((started || authorized || slot.ready_s == 0) &&
         (!session_send(s, &step) ||
          !gov_operation_time(s, &step.call.to, &slot.id, &slot.ready_s) || !gov_head(s, &at)))
         return false;
     session_end(s);
+    if (started && slot.ready_s == 0 && slot.salt > 0)
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "an earlier run has scheduled this, and it has been executed or "
+                            "cancelled since\nTo schedule it once more, run this again");
     if (slot.ready_s == 0)
         return session_fail(s, NODE_EXIT_CHECK_FAILED, "%s was scheduled and then cancelled", id);
     return print_next(s, &at, &timelock, &slot);

@@ -409,6 +409,19 @@ class Gov(Case):
                       self.text("gov", "schedule", "call", stranger, "0x", "--value", 5, "--print").stderr)
         self.refused("not an address", "gov", "schedule", "set-council", ",,".join(members), "--print", code=USAGE)
 
+    def test_a_payment_is_scheduled_once_and_takes_no_more_than_its_value(self):
+        payee = "0x" + "12" * 20
+        schedule = "gov", "schedule", "call", payee, "0x", "--value", "1ether"
+        self.interrupt(*schedule, sender=PROPOSER)
+        listed = self.tandem("gov", "list")
+        self.l1.pass_time(listed["delay"])
+        execute = "gov", "execute", listed["operations"][0]["id"], "--value"
+        self.refused("takes 9ether less", *execute, "10ether", sender=STRANGER)
+        self.tandem(*execute, "1ether", sender=STRANGER)
+        self.refused("has been executed or cancelled since", *schedule, sender=PROPOSER)
+        self.assertEqual((self.l1.balance(payee), self.tandem("gov", "list")["operations"]), (ETHER, []))
+        self.assertIn("readyAt", self.tandem(*schedule, sender=PROPOSER))
+
     def test_the_bridge_names_dust_before_it_sends(self):
         for amount, warned in (("5", True), ("5wei", False)):
             done = self.text("bridge", "deposit", amount, "--no-wait", "--gas-limit", 1, sender=STRANGER, code=USAGE)
