@@ -67,6 +67,8 @@ bool bridge_approve(struct l1_session *s, bool on_l2, const struct td_addr *toke
 
 /* Reads the newest block. */
 bool bridge_read_head(struct l1_session *s, struct l1_rpc *rpc, struct l1_head *out);
+/* Reads its time, for a deadline.  A remote node's counts only if it is near L1's. */
+bool bridge_read_time(struct l1_session *s, struct l1_rpc *rpc, uint64_t *out);
 /* Reads an account's newest code; *len is SIZE_MAX if it is longer than `cap`. */
 bool bridge_read_code(struct l1_session *s, struct l1_rpc *rpc, const struct td_addr *contract,
                       uint8_t *out, size_t cap, size_t *len);
@@ -180,6 +182,8 @@ bool bridge_trusts_nodes(const struct l1_session *s);
 void bridge_put_outcome(json_t *report, bool is_sure, const char *status);
 __attribute__((format(printf, 3, 4))) void bridge_say_outcome(struct l1_session *s, bool is_sure,
                                                               const char *format, ...);
+/* The outcome of a transfer or an order that is not followed beyond its source. */
+void bridge_sent_only(struct l1_session *s);
 /* Ends a command whose last step has run on L2, and puts that step into s->result. */
 void bridge_executed(struct l1_session *s, const struct session_step *step);
 

@@ -358,6 +358,20 @@ static bool count_messages(struct l1_session *s, const struct route *r, const ch
                                  r->source.id, tx);
 }
 
+/* A remote node could go on for ever with strangers' transfers, at the sender's cost.  `first` is
+ * the index of this transaction's first report. */
+static bool check_none_paid(struct l1_session *s, size_t first)
+{
+    const json_t *reports = json_object_get(s->result, "transfers");
+    for (size_t i = first; i < json_array_size(reports) && !bridge_trusts_nodes(s); i++)
+        if (json_object_get(json_array_get(reports, i), "l1Transaction") != NULL ||
+            json_object_get(json_array_get(reports, i), "l2Transaction") != NULL)
+            return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                                "one transfer is paid for, and only a remote node says that this "
+                                "transaction has further ones\nRun this again for the next");
+    return true;
+}
+
 /* Its transfers on this route; with `returns_to` only the returns to that account. */
 static bool deliver_all(struct l1_session *s, const struct route *r, const struct td_hash *tx,
                         const struct td_addr *returns_to)
@@ -365,6 +379,7 @@ static bool deliver_all(struct l1_session *s, const struct route *r, const struc
     char hash[TD_HASH_TEXT_BYTES], why[SESSION_LINE_BYTES] = "";
     uint64_t count;
     bool any = false;
+    const size_t first = json_array_size(json_object_get(s->result, "transfers"));
     td_hash_print(hash, tx);
     if (!count_messages(s, r, hash, &count))
         return false;
@@ -383,7 +398,7 @@ static bool deliver_all(struct l1_session *s, const struct route *r, const struc
         if (why[0] == '\0')
             snprintf(why, sizeof why, "It names chain %" PRIu64 ": check --destination-rpc",
                      destination);
-        if (wanted && !deliver_one(s, r, hash, nth))
+        if (wanted && !(check_none_paid(s, first) && deliver_one(s, r, hash, nth)))
             return false;
         any = any || wanted;
     }

@@ -5,11 +5,30 @@
 #include "cli/bridge/bridge_internal.h"
 #include "settlement/client/any_method.h"
 
+/* By which a chain's clock may be ahead of L1's newest block. */
+#define SKEW_S 600u
+
 bool bridge_read_head(struct l1_session *s, struct l1_rpc *rpc, struct l1_head *out)
 {
     while (l1_rpc_head(rpc, L1_LATEST, out) != TD_OK)
         if (!session_retry(s, rpc))
             return false;
+    return true;
+}
+
+/* With a deadline centuries ahead, a transfer that cannot be delivered would never return. */
+bool bridge_read_time(struct l1_session *s, struct l1_rpc *rpc, uint64_t *out)
+{
+    struct l1_head head, l1;
+    if (!bridge_read_head(s, rpc, &head))
+        return false;
+    *out = head.time;
+    if (bridge_trusts_nodes(s))
+        return true;
+    if (!bridge_read_head(s, s->l1, &l1))
+        return false;
+    if (head.time < l1.time || head.time - l1.time > SKEW_S)
+        *out = l1.time;
     return true;
 }
 

@@ -179,17 +179,16 @@ bool bridge_order_prepare(struct l1_session *s, struct bridge_order *o)
 {
     char fee[BRIDGE_AMOUNT_BYTES], net[BRIDGE_AMOUNT_BYTES], whole[BRIDGE_AMOUNT_BYTES];
     const bool withdraws = is_withdrawal(s, o);
-    struct l1_head source, destination;
+    uint64_t source_s, destination_s;
     name_run(s, &o->terms);
     bool good = need_orders(s) &&
                 bridge_need_pinned(s, NODE_PINNED_ADVANCE, withdraws ? s->l2 : o->there,
                                    withdraws ? "L2" : "the destination") &&
-                bridge_order_fee(s, o->asset, &o->terms) && bridge_read_head(s, s->l2, &source) &&
-                bridge_read_head(s, o->there, &destination);
+                bridge_order_fee(s, o->asset, &o->terms) && bridge_read_time(s, s->l2, &source_s) &&
+                bridge_read_time(s, o->there, &destination_s);
     if (good) {
         /* An idle chain's head may be old. */
-        o->terms.fill_by =
-            FILL_SECONDS + (source.time > destination.time ? source.time : destination.time);
+        o->terms.fill_by = FILL_SECONDS + (source_s > destination_s ? source_s : destination_s);
         good = simulate(s, o);
     }
     if (!good) {
@@ -290,9 +289,11 @@ static void report(struct l1_session *s, const struct bridge_order *o,
         bridge_put_outcome(s->result, is_sure, "delivered");
         bridge_say_outcome(s, is_sure, "delivered: the recipient has been paid");
     } else if (late) {
-        bridge_put_outcome(s->result, is_sure, "unfilled");
-        session_put_amount(s->result, "arrives", is_sure ? &o->terms.amount : &net);
-        bridge_say_outcome(s, is_sure,
+        /* Only the source's node says that the order exists. */
+        const bool is_due = bridge_trusts_nodes(s);
+        bridge_put_outcome(s->result, is_due, "unfilled");
+        session_put_amount(s->result, "arrives", is_due ? &o->terms.amount : &net);
+        bridge_say_outcome(s, is_due,
                            "nobody has filled it, so the recipient gets the whole amount at the "
                            "standard time");
     }
@@ -318,6 +319,8 @@ bool bridge_order_follow(struct l1_session *s, struct bridge_order *o, const str
             break;
         session_wait(s, "a filler, until %s", bridge_time_print(when, o->terms.fill_by));
     }
+    if (session_is(s->result, "status", "sent"))
+        bridge_sent_only(s);
     session_end(s);
     return true;
 }

@@ -26,6 +26,14 @@ void bridge_say_outcome(struct l1_session *s, bool is_sure, const char *format, 
     session_say(s, "%s%s", is_sure ? "" : "unconfirmed, since only a remote node says so: ", text);
 }
 
+void bridge_sent_only(struct l1_session *s)
+{
+    const bool is_sure = session_trusts(s, s->o->rpc);
+    bridge_put_outcome(s->result, is_sure, "sent");
+    if (!is_sure)
+        bridge_say_outcome(s, false, "it is sent");
+}
+
 void bridge_executed(struct l1_session *s, const struct session_step *step)
 {
     session_end(s);

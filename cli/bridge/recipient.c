@@ -5,6 +5,7 @@
 #include "chain/twin/twin.h"
 #include "cli/bridge/bridge_internal.h"
 #include "l1/calls/loss.h"
+#include "l1/calls/payers.h"
 
 static const char OWNED[] = "Give --to an account that somebody controls, or leave it out";
 /* EIP-7702: the account has a key, and so the same owner everywhere. */
@@ -93,6 +94,36 @@ static bool is_token_itself(struct node_loss *out, const struct td_addr *l2_brid
     return true;
 }
 
+/* A pool takes ether from the rewards or from Advance as pay for all its delegators, and cannot
+ * move tokens.  On a chain, nobody has its address. */
+static bool check_not_pool(struct l1_session *s, const struct td_addr *to)
+{
+    uint8_t byte;
+    size_t len;
+    uint64_t chain_id = 0;
+    struct node_payers payers = {};
+    struct node_l1_at at = {.rpc = s->l1};
+    if (!bridge_read_code(s, s->l1, to, &byte, sizeof byte, &len))
+        return false;
+    while (len > 0) {
+        if (!bridge_read_head(s, s->l1, &at.head))
+            return false;
+        const enum td_error err = node_payers_read(&payers, &at, &s->chain, s->chain_id);
+        if (err == TD_OK || l1_view_rejected(err))
+            break;
+        if (!session_retry(s, s->l1))
+            return false;
+    }
+    for (uint32_t i = 0; i < payers.count && chain_id == 0; i++)
+        if (!td_addr_is_zero(&payers.list[i].pools) &&
+            !session_call(s, s->l1, &payers.list[i].pools, abi_pools_chain_of(*to, &chain_id)))
+            return false;
+    return refuse_if_lost(s, chain_id != 0,
+                          &(struct node_loss){*to, "a pool, which credits only its own deposits",
+                                              "Pay an account, which can then use `tandem pool "
+                                              "deposit`"});
+}
+
 /* `node` serves the chain with this contract, and may be NULL. */
 static bool check_to(struct l1_session *s, enum bridge_recipient kind,
                      const struct td_addr *contract, struct l1_rpc *node,
@@ -110,7 +141,7 @@ static bool check_to(struct l1_session *s, enum bridge_recipient kind,
     if (!lost && node_loss_at_twin(&loss, &chain.l1.l2_bridge, token, to))
         lost = kind != BRIDGE_OF_DEPOSIT || !td_addr_is_zero(token) || !has_code(node, to);
     loss.advice = OWNED;
-    return refuse_if_lost(s, lost, &loss);
+    return refuse_if_lost(s, lost, &loss) && check_not_pool(s, to);
 }
 
 bool bridge_check_recipient(struct l1_session *s, enum bridge_recipient kind)
@@ -206,5 +237,6 @@ bool bridge_check_call(struct l1_session *s, const struct td_addr *to, bool has_
     struct node_loss_chain chain;
     struct node_loss loss;
     return read_chain(s, &s->chain, &state, &chain) &&
-           refuse_if_lost(s, node_loss_of_call(&loss, &chain, to, has_value, data), &loss);
+           refuse_if_lost(s, node_loss_of_call(&loss, &chain, to, has_value, data), &loss) &&
+           (!has_value || check_not_pool(s, to));
 }

@@ -120,16 +120,17 @@ static bool check_destination(struct l1_session *s, const struct transfer *t)
 
 static bool check_route(struct l1_session *s, const struct transfer *t)
 {
-    bool announced = false, answered;
+    bool announced = false, answered, exists;
     uint8_t reason[L1_REVERT_BYTES] = {0};
     struct td_hash id;
     if (!session_try_call(s, s->l2, L1_LATEST, &t->l2_bridge,
-                          abi_l2_bridge_announced(t->destination, &announced), &answered))
+                          abi_l2_bridge_announced(t->destination, &announced), &answered) ||
+        !session_call(s, s->l1, &s->contract, abi_bridge_has_l2_bridge(s->chain_id, &exists)))
         return false;
-    /* Without an L2 bridge the call would succeed, and strand its ether. */
+    /* Without an L2 bridge the call would succeed, and strand its ether, so L1 is asked too. */
     td_keccak256(&id, ABI_ERROR_UnknownDestination, sizeof ABI_ERROR_UnknownDestination - 1u);
     memcpy(reason, id.b, L1_ABI_SELECTOR);
-    return announced || session_refused(s, "the " NAME, reason);
+    return (announced && exists) || session_refused(s, "the " NAME, reason);
 }
 
 static void warn_of_recipient(struct l1_session *s, const struct transfer *t)
@@ -165,11 +166,11 @@ static bool prepare(struct l1_session *s, const struct transfer *t)
 static bool make_call(struct l1_session *s, struct transfer *t, const struct td_addr *to,
                       struct td_bytes message, struct l1_call *out)
 {
-    struct l1_head head;
+    uint64_t now_s;
     struct td_writer w;
-    if (!bridge_read_head(s, s->l2, &head))
+    if (!bridge_read_time(s, s->l2, &now_s))
         return false;
-    t->deadline = head.time + t->lifetime_s;
+    t->deadline = now_s + t->lifetime_s;
     td_writer_init(&w, s->calldata, sizeof s->calldata);
     abi_l2_bridge_send(&w, t->destination, t->asset.token, *to, t->amount, message, t->deadline);
     *out = (struct l1_call){.to = t->l2_bridge, .data = td_bytes_of(s->calldata, w.len)};
@@ -247,6 +248,7 @@ static bool follow(struct l1_session *s, const struct transfer *t, const struct 
     }
     if (status == NULL) {
         session_end(s);
+        bridge_sent_only(s);
         session_say(
             s,
             "a relayer delivers it once its batch is settled, and so does `tandem bridge deliver`");
@@ -288,7 +290,8 @@ static bool send_fast(struct l1_session *s, struct transfer *t, struct session_s
 static bool run(struct l1_session *s, struct transfer *t)
 {
     char amount[BRIDGE_AMOUNT_BYTES], to[TD_ADDR_TEXT_BYTES], token[TD_ADDR_TEXT_BYTES];
-    char message[TD_HASH_TEXT_BYTES];
+    char message[TD_HASH_TEXT_BYTES], payment[2u * SESSION_LINE_BYTES];
+    const bool fast = bridge_options(s)->fast;
     struct session_step step = {.name = NAME, .on_l2 = true};
     struct td_hash digest;
     bool started;
@@ -301,17 +304,23 @@ static bool run(struct l1_session *s, struct transfer *t)
     td_wei_print(amount, &t->amount);
     td_keccak256(&digest, t->message, t->message_len);
     td_hash_print(message, &digest);
-    if (!session_begin(s, NAME " %s %s %s %" PRIu64 " %s", amount, token, to, t->destination,
-                       bridge_options(s)->fast ? "fast" : message))
+    snprintf(payment, sizeof payment, NAME " %s %s %s %" PRIu64, amount, token, to, t->destination);
+    if (!session_begin(s, "%s %s", payment, fast ? "fast" : message))
         return false;
     bridge_asset_put(s->result, &t->asset, &t->amount);
     session_put_address(s->result, "to", &t->to);
     session_put_number(s->result, "destination", t->destination);
     session_say(s, "sending %s to %s on chain %" PRIu64,
                 bridge_amount_print(amount, &t->asset, &t->amount), to, t->destination);
-    if (!session_started(s, &step, &started) || !(started || prepare(s, t)))
+    if (!session_started(s, &step, &started))
         return false;
-    if (bridge_options(s)->fast)
+    if (!started && t->message_len == 0 &&
+        !(fast ? session_check_other_way(s, payment, message, "without --fast")
+               : session_check_other_way(s, payment, "fast", "with --fast")))
+        return false;
+    if (!started && !prepare(s, t))
+        return false;
+    if (fast)
         return send_fast(s, t, &step, started);
     if (!make_call(s, t, &t->to, td_bytes_of(t->message, t->message_len), &step.call))
         return false;

@@ -3,6 +3,11 @@
 
 #define NAME "withdrawal"
 
+/* `suffix` ends the command's description. */
+static const struct way {
+    const char *suffix, *how;
+} WAYS[] = {{"0", "without --fast and --force"}, {"0 fast", "with --fast"}, {"1", "with --force"}};
+
 struct withdrawal {
     struct bridge_asset asset;
     struct td_wei amount;
@@ -64,6 +69,15 @@ static bool check_recipient(struct l1_session *s, const struct withdrawal *x)
                                  tries ? &x->amount : NULL);
 }
 
+/* Whoever has seen no result of one way may well try another. */
+static bool check_other_ways(struct l1_session *s, const char *payment, const struct way *own)
+{
+    for (size_t i = 0; i < sizeof WAYS / sizeof WAYS[0]; i++)
+        if (&WAYS[i] != own && !session_check_other_way(s, payment, WAYS[i].suffix, WAYS[i].how))
+            return false;
+    return true;
+}
+
 static bool send_on_l2(struct l1_session *s, const struct withdrawal *x)
 {
     struct session_step step = {.name = NAME, .on_l2 = true, .call = x->call};
@@ -113,6 +127,8 @@ bool bridge_withdraw(struct l1_session *s)
 {
     char amount[BRIDGE_AMOUNT_BYTES], to[TD_ADDR_TEXT_BYTES], token[TD_ADDR_TEXT_BYTES];
     const bool force = bridge_options(s)->force, fast = bridge_options(s)->fast;
+    const struct way *way = &WAYS[force ? 2 : fast ? 1 : 0];
+    char payment[2u * SESSION_LINE_BYTES];
     struct withdrawal x;
     bool started;
     if (!bridge_fast_options(s) || !session_need_contract(s) ||
@@ -123,13 +139,15 @@ bool bridge_withdraw(struct l1_session *s)
     td_addr_print(to, &x.to);
     td_addr_print(token, &x.asset.token);
     td_wei_print(amount, &x.amount);
-    if (!session_begin(s, "withdraw %s %s %s %d%s", amount, token, to, force, fast ? " fast" : ""))
+    snprintf(payment, sizeof payment, "withdraw %s %s %s", amount, token, to);
+    if (!session_begin(s, "%s %s", payment, way->suffix))
         return false;
     bridge_asset_put(s->result, &x.asset, &x.amount);
     session_put_address(s->result, "to", &x.to);
     session_say(s, "withdrawing %s to %s", bridge_amount_print(amount, &x.asset, &x.amount), to);
     if (!session_started(s, &(struct session_step){.name = NAME, .on_l2 = !force}, &started) ||
-        !(started || (check_balance(s, &x) && check_recipient(s, &x))) ||
+        !(started ||
+          (check_other_ways(s, payment, way) && check_balance(s, &x) && check_recipient(s, &x))) ||
         !(force  ? bridge_submit_call(s, NAME, &x.call, started)
           : fast ? send_fast(s, &x, started)
                  : send_on_l2(s, &x)))

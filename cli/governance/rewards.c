@@ -325,19 +325,23 @@ bool gov_rewards_show(struct l1_session *s)
     return true;
 }
 
-/* What the confirmed transaction paid, by its event. */
+/* What a claim or a refund has paid, by its event. */
 static bool read_claimed(struct rewards *r, struct td_wei *out, const struct td_hash *tx)
 {
     struct l1_receipt receipt;
     struct l1_logs logs;
     struct l1_log log;
     struct abi_rewards_claimed_event claimed;
+    struct abi_refunds_refunded_event refunded;
     while (l1_rpc_receipt(r->s->l1, tx, &receipt, &logs) != TD_OK)
         if (!session_retry(r->s, r->s->l1))
             return false;
     while (l1_logs_next(&logs, &log))
         if (td_addr_eq(&log.contract, visited(r)) && abi_rewards_claimed_event(&claimed, &log))
             *out = claimed.amount;
+        else if (td_addr_eq(&log.contract, &r->payers.list[r->index].refunds) &&
+                 abi_refunds_refunded_event(&refunded, &log))
+            *out = refunded.amount;
     l1_logs_free(&logs);
     return true;
 }
@@ -390,9 +394,10 @@ static bool claim_refund(struct rewards *r, struct td_wei *paid)
     step.call.data = td_bytes_of(s->calldata, w.len);
     if (!session_try(s, &step))
         return false;
-    return step.refused
-               ? l1_revert_is(step.reason, "NothingOwed") || session_refused(s, name, step.reason)
-               : add(r, paid, &amount);
+    if (step.refused)
+        return l1_revert_is(step.reason, "NothingOwed") || session_refused(s, name, step.reason);
+    /* The step may be an earlier run's, and the credit newer. */
+    return (s->cold.file != NULL || read_claimed(r, &amount, &step.tx)) && add(r, paid, &amount);
 }
 
 static bool warn_of_undistributed(struct rewards *r)

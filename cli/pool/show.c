@@ -1,9 +1,14 @@
 /* `tandem pool show`, and how the other commands report a position. */
+#include <inttypes.h>
+
 #include "cli/pool/pool_internal.h"
 #include "l1/format/when.h"
 
 /* A pool passes redemptions on once in this part of the unbonding delay. */
 #define REDUCTIONS_IN_DELAY 21u
+/* So many can unbond at a time, and less than a unit must leave the last places free (Pool.sol). */
+#define REDUCTIONS_MAX 32u
+#define SMALL_REDUCTIONS_MAX 24u
 
 static const char *state_of(const struct node_pool *is)
 {
@@ -68,12 +73,31 @@ static void say_return(const struct pool *p, const char *what, uint64_t since_s)
                 node_era_when(when, free_s, p->stakes.at.time));
 }
 
-/* Redemptions are paid in order, and the pool does not tell where an account's stand. */
-static void say_returns(const struct pool *p)
+static void say_gathered(const struct pool *p, const struct td_wei *gathered)
 {
     char text[NODE_AMOUNT_TEXT_BYTES], when[NODE_ERA_WHEN_BYTES];
     const uint64_t now_s = p->stakes.at.time;
     const uint64_t next_s = p->is.reduced_s + p->unbond_s / REDUCTIONS_IN_DELAY;
+    const bool is_small = td_wei_cmp(gathered, &p->stakes.unit) < 0;
+    const uint32_t places = is_small ? SMALL_REDUCTIONS_MAX : REDUCTIONS_MAX;
+    node_amount_print(text, gathered);
+    if (p->unbonding.count >= places)
+        session_say(p->s,
+                    "%s of the pool's redemptions do not unbond until an earlier part is paid, "
+                    "since %sall %" PRIu32 " places are taken",
+                    text, is_small ? "for less than a stake unit " : "", places);
+    else
+        session_say(p->s,
+                    "%s of the pool's redemptions do not unbond yet; `tandem pool claim` passes "
+                    "them on from %s, as fast as the registry lets stake leave",
+                    text, node_era_when(when, next_s > now_s ? next_s : now_s, now_s));
+}
+
+/* Redemptions are paid in order, and the pool does not tell where an account's stand. */
+static void say_returns(const struct pool *p)
+{
+    char text[NODE_AMOUNT_TEXT_BYTES];
+    const uint64_t now_s = p->stakes.at.time;
     struct td_wei gathered;
     if (!td_wei_is_zero(&p->unbonding.penalty))
         session_say(p->s,
@@ -87,11 +111,7 @@ static void say_returns(const struct pool *p)
                    p->stake.state == NODE_STAKE_ACTIVE ? now_s : p->stake.left_s);
     else if (td_wei_sub(&gathered, &p->is.totals.redeeming, &p->unbonding.waiting) == TD_OK &&
              !td_wei_is_zero(&gathered))
-        session_say(p->s,
-                    "%s of the pool's redemptions do not unbond yet; `tandem pool claim` passes "
-                    "them on from %s, as fast as the registry lets stake leave",
-                    node_amount_print(text, &gathered),
-                    node_era_when(when, next_s > now_s ? next_s : now_s, now_s));
+        say_gathered(p, &gathered);
 }
 
 static void report_position(const struct pool *p)

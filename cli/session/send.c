@@ -67,12 +67,12 @@ static bool lock_run(struct l1_session *s, const char *name)
 }
 
 /* The caller frees the text.  NULL after a failure. */
-static char *read_journal(struct l1_session *s)
+static char *read_journal_at(struct l1_session *s, const char *path)
 {
     size_t len;
-    char *kept = (char *)td_file_read(s->journal, JOURNAL_BYTES_MAX, &len);
+    char *kept = (char *)td_file_read(path, JOURNAL_BYTES_MAX, &len);
     if (kept == NULL && errno != EFBIG) {
-        (void)session_fail(s, NODE_EXIT_IO, "%s cannot be read: %s", s->journal, strerror(errno));
+        (void)session_fail(s, NODE_EXIT_IO, "%s cannot be read: %s", path, strerror(errno));
         return NULL;
     }
     if (kept != NULL && strspn(kept, "0123456789abcdef") >= RUN_LETTERS)
@@ -81,8 +81,13 @@ static char *read_journal(struct l1_session *s)
     (void)session_fail(s, NODE_EXIT_CORRUPT,
                        "%s cannot be read\nSee whether this command has sent its transaction "
                        "already, then remove the file",
-                       s->journal);
+                       path);
     return NULL;
+}
+
+static char *read_journal(struct l1_session *s)
+{
+    return read_journal_at(s, s->journal);
 }
 
 /* In place, since the lock is on the file.  `how` is O_APPEND, or 0 for the run's name. */
@@ -114,6 +119,14 @@ static bool note_sent(struct l1_session *s, const char *name, const struct td_ha
     return note_once(s, line);
 }
 
+/* Overwrites `hash` with the last one that `end` follows, if there is any. */
+static void find_newest(char hash[TD_HASH_TEXT_BYTES], const char *kept, const char *end)
+{
+    for (const char *at = kept; (at = strstr(at, end)) != NULL; at++)
+        if ((size_t)(at - kept) >= HASH_LETTERS)
+            snprintf(hash, TD_HASH_TEXT_BYTES, "%.*s", (int)HASH_LETTERS, at - HASH_LETTERS);
+}
+
 /* Overwrites `hash` with the newest one that is noted under `name`, if there is any. */
 static bool recall_sent(struct l1_session *s, const char *name, char hash[TD_HASH_TEXT_BYTES])
 {
@@ -121,9 +134,7 @@ static bool recall_sent(struct l1_session *s, const char *name, char hash[TD_HAS
     if (kept == NULL)
         return false;
     snprintf(end, sizeof end, " %s\n", name);
-    for (const char *at = kept; (at = strstr(at, end)) != NULL; at++)
-        if ((size_t)(at - kept) >= HASH_LETTERS)
-            snprintf(hash, TD_HASH_TEXT_BYTES, "%.*s", (int)HASH_LETTERS, at - HASH_LETTERS);
+    find_newest(hash, kept, end);
     free(kept);
     return true;
 }
@@ -153,11 +164,28 @@ static bool open_run(struct l1_session *s, const struct td_hash *command)
     return !replaces || write_journal(s, 0, successor);
 }
 
-bool session_begin(struct l1_session *s, const char *format, ...)
+/* Returns the hash of the command's description. */
+static struct td_hash find_journal(const struct l1_session *s, char out[NODE_PATH_BYTES],
+                                   const char *description)
 {
-    char text[2u * SESSION_LINE_BYTES] = "", name[TD_HASH_TEXT_BYTES + 16u];
+    char text[TD_HASH_TEXT_BYTES], name[TD_HASH_TEXT_BYTES + 16u];
     struct td_keccak k;
     struct td_hash hash;
+    td_keccak_init(&k);
+    td_keccak_update(&k, s->chain.b, TD_ADDR_BYTES);
+    td_keccak_update(&k, s->account.b, TD_ADDR_BYTES);
+    td_keccak_update(&k, description, strlen(description));
+    td_keccak_final(&k, &hash);
+    td_hash_print(text, &hash);
+    snprintf(name, sizeof name, "bridge/%.32s.%s", text + 2,
+             s->cold.file != NULL ? "unsigned" : "run");
+    node_cli_home_path(out, s->cli, name);
+    return hash;
+}
+
+bool session_begin(struct l1_session *s, const char *format, ...)
+{
+    char text[2u * SESSION_LINE_BYTES] = "";
     va_list args;
     const bool is_cold = s->cold.file != NULL;
     if (is_cold && !s->o->pays) /* only L1 knows what such an account has sent */
@@ -165,19 +193,33 @@ bool session_begin(struct l1_session *s, const char *format, ...)
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    td_keccak_init(&k);
-    td_keccak_update(&k, s->chain.b, TD_ADDR_BYTES);
-    td_keccak_update(&k, s->account.b, TD_ADDR_BYTES);
-    td_keccak_update(&k, text, strlen(text));
-    td_keccak_final(&k, &hash);
-    td_hash_print(text, &hash);
     node_cli_home_path(s->journal, s->cli, "bridge");
     s->code = node_home_folder(s->cli, s->err, s->journal, NULL);
     if (s->code != NODE_EXIT_OK)
         return false;
-    snprintf(name, sizeof name, "bridge/%.32s.%s", text + 2, is_cold ? "unsigned" : "run");
-    node_cli_home_path(s->journal, s->cli, name);
+    const struct td_hash hash = find_journal(s, s->journal, text);
     return is_cold ? session_check_written(s) : open_run(s, &hash);
+}
+
+bool session_check_other_way(struct l1_session *s, const char *payment, const char *suffix,
+                             const char *how)
+{
+    char text[2u * SESSION_LINE_BYTES], path[NODE_PATH_BYTES], hash[TD_HASH_TEXT_BYTES] = "";
+    snprintf(text, sizeof text, "%s %s", payment, suffix);
+    (void)find_journal(s, path, text);
+    if (s->o->again != NULL || td_file_is_missing(path))
+        return true;
+    char *kept = read_journal_at(s, path);
+    if (kept == NULL)
+        return false;
+    snprintf(text, sizeof text, " %.*s ", (int)RUN_LETTERS, kept);
+    find_newest(hash, kept, text);
+    free(kept);
+    return hash[0] == '\0' ||
+           session_fail(s, NODE_EXIT_CHECK_FAILED,
+                        "nothing new is sent: a run %s has sent this as %s, and has not reported "
+                        "it\nRepeat that run; to pay once more, add --again %s",
+                        how, hash, hash);
 }
 
 void session_end(struct l1_session *s)

@@ -135,6 +135,10 @@ struct session_step {
  * account's payment it is session_check_written. */
 __attribute__((format(printf, 2, 3))) bool session_begin(struct l1_session *s, const char *format,
                                                          ...);
+/* Without --again, it fails if the unfinished command "PAYMENT SUFFIX" has sent its payment, which
+ * this one would repeat by another way.  `how` follows "a run". */
+bool session_check_other_way(struct l1_session *s, const char *payment, const char *suffix,
+                             const char *how);
 /* Nothing is left to continue, once the result has been reported. */
 void session_end(struct l1_session *s);
 /* Releases the journal, after the last output. */

@@ -23,6 +23,7 @@ TANDEM = sys.argv[1]
 KEY, COMMITTER, OWNER, ALICE, BOB = 6, 7, 8, 9, 10  # anvil's accounts
 UNBOND_S, REFILL_S, SEAL_S = 60, 10, 3600  # the first two as in Deployment
 EARNED_SLOT = 1  # Rewards.earned
+SENDERS_OFFSET = 2  # in Refunds.Book
 REFUSED, USAGE, UNAVAILABLE = 1, 64, 69
 SINK = "0x" + "77" * 20
 
@@ -224,6 +225,19 @@ class Validator(Case):
         self.sends_nothing("nothing new is written", *fund, sender=BOB, cold=True)
         self.assertEqual(self.d.read("Refunds", "fundOf", CHAIN_ID)[0], 2 * ETHER)
 
+    def test_a_resumed_claim_reports_the_refund_that_was_paid(self):
+        d, refunds = self.d, self.d.at["Refunds"]
+        senders = int(d.keccak(encode(d.at["Chain"], 0)), 16) + SENDERS_OFFSET
+        slot = int(d.keccak(encode(d.accounts[ALICE], senders)), 16)
+        self.l1.set_balance(refunds, 4 * ETHER)
+        self.l1.set_storage(refunds, slot, ETHER << 160)
+        self.l1.mine()
+        self.interrupt("rewards", "claim", sender=ALICE)
+        self.l1.set_storage(refunds, slot, 3 * ETHER << 160)
+        self.l1.mine()
+        for ether in 1, 3:
+            self.assertEqual(self.tandem("rewards", "claim", "--json", sender=ALICE)["refunded"], str(ether * ETHER))
+
 
 class Pool(Case):
     CREATE = "pool", "create", "--stake", "2ether", "--commission", "10%"
@@ -300,6 +314,26 @@ class Pool(Case):
         for other in SINK, self.d.accounts[1]:
             self.sends_nothing("neither a pool", "pool", "deposit", other, "1ether", sender=ALICE, code=REFUSED)
         self.sends_nothing("room for 9ether", "pool", "deposit", self.key, "10ether", sender=ALICE, code=REFUSED)
+
+    def test_a_pool_is_no_recipient(self):
+        self.create()
+        down = self.enterContext(Endpoint(self.url, lambda *_: 503)).url
+        for words in ("rewards", "claim"), ("bridge", "withdraw", "1ether", "--force"), ("force", "--value", "1ether"):
+            self.sends_nothing("would be lost.* is a pool", *words, "--to", self.pool, "--rpc", down, sender=ALICE,
+                               code=REFUSED)
+
+    def test_a_small_redemption_is_told_that_its_places_are_taken(self):
+        self.create()
+        self.tandem("pool", "deposit", self.pool, "2ether", sender=ALICE)
+        alice = self.d.accounts[ALICE]
+        for _ in range(24):
+            self.l1.pass_time(UNBOND_S // 21)
+            for call in calldata("redeem(uint96)", 1), calldata("push()"):
+                self.l1.send(alice, self.pool, call)
+        self.l1.send(alice, self.pool, calldata("redeem(uint96)", 1))
+        self.assertRegex(self.tandem("pool", "show", self.pool), "1wei of .* until an earlier part is paid.* all 24")
+        self.l1.send(alice, self.pool, calldata("redeem(uint96)", ETHER))
+        self.assertIn("passes them on from", self.tandem("pool", "show", self.pool))
 
     def test_a_deposit_is_made_once(self):
         self.create()

@@ -350,6 +350,9 @@ class Walk(unittest.TestCase):
         self.tokens = self.sent("withdraw", "100", "--token", self.mirror, "--fee", "1")[0]
         withdraw(self.user, "20", "--token", self.bridged)
         self.for_twin = self.force_order_for_twin()
+        self.several = {command: [self.other.run("bridge", command, "1gwei", "--to", stranger(byte), "--no-wait",
+                                                 *more)["l2Transaction"] for byte in (0xd1, 0xd2)]
+                        for command, *more in (["withdraw"], ["transfer", *self.across])}
         finalize(a, end_epoch(a))
         early = self.bridge("claim", self.plain, "--no-wait")["claims"][0]
         self.assertRegex(early["waitingFor"], "fillBy, .* UTC")
@@ -407,6 +410,20 @@ class Walk(unittest.TestCase):
         self.assertEqual(a.l1.balance(stranger(0xf1)), ETHER)
         passed("claim pays whoever is due, also out of the escrow")
 
+    def one_for_each_hash(self) -> None:
+        a, b = self.a, self.b
+        for command, layer, *words in ("withdraw", a.l1, "claim"), ("transfer", b.l2, "deliver", *self.across[2:]):
+            sent = self.several[command]
+
+            def joins(method, params):
+                if method in ("tandem_getWithdrawal", "tandem_getTransfer") and params[0] == sent[0]:
+                    return {"result": a.l2(method, sent[int([*params, "0"][1], 16)]) | {"messageCount": "0x2"}}
+            flags = *self.other.flags(), "--contract", a.chain, "--rpc", self.remote(a.l2, joins)
+            for code, paid in (1, [10**9, 0]), (0, [10**9, 10**9]):
+                a.start("bridge", *words, sent[0], *flags).result(code)
+                self.assertEqual([layer.balance(stranger(byte)) for byte in (0xd1, 0xd2)], paid)
+        passed("a remote node gets one claim or one delivery out of each run")
+
     def deliveries(self):
         b = self.b
         before = b.l2.balance(self.filler.address)
@@ -450,6 +467,38 @@ class Walk(unittest.TestCase):
                 self.assertEqual([said["status"], said.get("nodeSays")], expected)
         self.assertEqual(self.bridge(*deliver, self.remote(self.b.l2))["status"], "unconfirmed")
         passed("a remote node's word is not reported as an outcome")
+
+    def false_sources(self) -> None:
+        a, user = self.a, self.user
+
+        def early(method, params):
+            if method == "eth_getBlockByNumber" and (block := a.l2(method, *params)):
+                return {"result": block | {"timestamp": hex(2**40)}}
+        flags = *self.across, "--no-wait", *user.flags(), "--contract", a.chain, "--rpc", self.remote(a.l2, early)
+        for more, lifetime_s in (("--valid-for", "1h"), 3600), (("--fast", "--fee", "1wei"), DEADLINE_S):
+            said = a.start("bridge", "transfer", "5gwei", *more, *flags).result()
+            self.assertLessEqual(int(a.l2("tandem_getTransfer", said["l2Transaction"])["deadline"], 16),
+                                 a.l1.time() + lifetime_s)
+            self.assertEqual((said["status"], said["nodeSays"]), ("unconfirmed", "sent"))
+        self.assertLessEqual(said["fillBy"], a.l1.time() + 2 * FILL_S)
+        asked = calldata("hasL2Bridge(uint64)", a.chain_id)
+        with Endpoint(a.l1, lambda _, params: asked in str(params) and {"result": "0x" + "00" * 32}) as l1:
+            command = a.start("bridge", "transfer", "5gwei", *flags, "--l1", l1.url)
+            self.assertEqual(command.result(1)["revert"], "UnknownDestination")
+        passed("a remote node does not choose a deadline, and does not vouch for the L2 bridge")
+
+    def other_ways(self) -> None:
+        withdrawal, transfer = ("withdraw", "6gwei", "--no-wait"), ("transfer", "6gwei", *self.across, "--no-wait")
+        for words, others in (transfer, [transfer]), (withdrawal, [withdrawal, (*withdrawal, "--force")]):
+            method = "tandem_getTransfer" if words == transfer else "tandem_getWithdrawal"
+            command, tx, _ = self.waiting(*words[:-1], "--fee", "1wei", method=method)
+            command.stop(signal.SIGKILL)
+            for other in others:
+                self.refuses(f"with --fast has sent this as {tx}", *other)
+            self.bridge(*words, "--again", tx)
+            self.assertEqual(self.bridge(*words, "--fast", "--fee", "1wei")["resumed"], tx)
+            self.bridge(*words)
+        passed("an unreported payment is not repeated by another way")
 
     def invented_reverts(self) -> None:
         a, user = self.a, self.user
@@ -533,6 +582,7 @@ if __name__ == "__main__":
     with network(OPTIONS, Pair, proves=False) as pair:
         walk = Walk(pair)
         play(walk.before_the_contracts_exist, walk.export_and_wrap, walk.three_addresses, walk.connect, walk.refusals,
-             walk.recipients, walk.stored_and_not_sent, walk.filled, walk.unfilled, walk.claims, walk.deliveries,
-             walk.false_deliveries, walk.token_returns, walk.remote_nodes, walk.invented_reverts, walk.false_fees,
-             walk.false_prices, walk.false_decimals, walk.rebasing)
+             walk.recipients, walk.stored_and_not_sent, walk.filled, walk.unfilled, walk.claims, walk.one_for_each_hash,
+             walk.deliveries, walk.false_deliveries, walk.token_returns, walk.remote_nodes, walk.false_sources,
+             walk.other_ways, walk.invented_reverts, walk.false_fees, walk.false_prices, walk.false_decimals,
+             walk.rebasing)
