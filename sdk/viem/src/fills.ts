@@ -1,10 +1,9 @@
 // An order of either kind, from a filler's side. The client is the source's.
 import { type Hash, encodeFunctionData } from "viem";
-import { getBlock } from "viem/actions";
 import { type BridgeClient, getDeployed, hasOwnNode } from "./contracts.js";
 import { TandemError } from "./errors.js";
 import type { MessageId } from "./messages.js";
-import { DEADLINE_SECONDS_MIN, type OrderStatus } from "./orders.js";
+import { DEADLINE_SECONDS_MIN, type OrderStatus, timeOn } from "./orders.js";
 import { type SendOptions, sendFor } from "./send.js";
 import { checkAmount, checkNotToken, checkNotTwin, isToken, l2TokenOf, sendWithAllowance } from "./tokens.js";
 import { getTransferStatus } from "./transfers.js";
@@ -39,7 +38,7 @@ export async function fillOrder(client: BridgeClient, parameters: OrderId & Send
     throw new TandemError(`The order is ${order.stage}, and cannot be filled any more.`, revert);
   }
   if (order.fee >= order.amount) throw new TandemError("The order's fee is not below its amount.", "BadOrder");
-  if (order.deadline !== undefined && order.deadline - (await getBlock(target)).timestamp < DEADLINE_SECONDS_MIN)
+  if (order.deadline !== undefined && order.deadline - (await timeOn(client, target)) < DEADLINE_SECONDS_MIN)
     throw new TandemError("The transfer's deadline is under 360 days away, so its sender might get it back.");
   await checkNotToken(client, order.token, order.recipient);
   await checkNotTwin(client, order.token, order.recipient);

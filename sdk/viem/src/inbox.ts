@@ -110,7 +110,7 @@ export async function checkRecipientOnL2(client: ChainClient, to: Address): Prom
   await estimate(client, zeroAddress, { to: "0x000000000000000000000000000000000000dEaD", data });
 }
 
-async function hasL2Bridge(client: BridgeClient): Promise<boolean> {
+export async function hasL2Bridge(client: BridgeClient): Promise<boolean> {
   const { bridge } = await getContracts(client);
   return readContract(client.l1, { ...bridge, functionName: "hasL2Bridge", args: [BigInt(client.chain.id)] });
 }

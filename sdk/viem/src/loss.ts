@@ -4,6 +4,7 @@ import { getCode } from "viem/actions";
 import { l2BridgeAbi, reservedAddresses, systemBridgeAbi } from "./abi.js";
 import { type BridgeClient, type ChainClient, type Contracts, SYSTEM_BRIDGE, getContracts } from "./contracts.js";
 import { RiskError, TandemError, ifUnanswered } from "./errors.js";
+import { checkNotPool } from "./pools.js";
 import { rpc } from "./rpc.js";
 import { type Call, estimate, isContract } from "./send.js";
 import { checkNotToken, checkNotTwin } from "./tokens.js";
@@ -118,6 +119,7 @@ export async function checkCall(
   if (value) refuse(to, (reserved?.kind === "KEEPS" || reserved?.kind === "SYSTEM") && reserved.name);
   const twin = isAddressEqual(to, twinOf(zeroAddress).address) && "ether's off-chain twin";
   if (value) await refuseWithoutCode(to, reserved?.name ?? twin);
+  if (value && contracts && !secret) await checkNotPool(client as BridgeClient, to);
   if (value && data === "0x") checkNotOwnContract(contracts, to, false);
   if (contracts && isAddressEqual(to, contracts.l2Bridge.address))
     return checkBridgeCall(client as BridgeClient, contracts, data);

@@ -18,7 +18,7 @@ import {
 } from "viem";
 import { getBlock, getCode, readContract } from "viem/actions";
 import { advanceAbi } from "./abi.js";
-import { type BridgeClient, type ChainClient, getContracts, getDeployed } from "./contracts.js";
+import { type BridgeClient, type ChainClient, getContracts, getDeployed, isTrusted } from "./contracts.js";
 import { TandemError, ifUnanswered } from "./errors.js";
 import { despiteLag } from "./lag.js";
 import { type Progress, listedFor } from "./messages.js";
@@ -116,9 +116,20 @@ async function checkEscrow(client: BridgeClient, { token, recipient, amount }: O
   }
 }
 
+/** By which a chain's clock may be ahead of L1's newest block. */
+const SKEW_SECONDS = 600n;
+
+/** Of the newest block on `layer`, for a deadline. A remote node's counts only if it is near L1's. */
+export async function timeOn({ l1 }: BridgeClient, layer: ChainClient): Promise<bigint> {
+  const { timestamp } = await getBlock(layer);
+  if (isTrusted(layer)) return timestamp;
+  const { timestamp: known } = await getBlock(l1);
+  return timestamp >= known && timestamp <= known + SKEW_SECONDS ? timestamp : known;
+}
+
 /** By the later clock, since an idle chain's head may be old. */
 async function fillByOf(client: BridgeClient, target: ChainClient, fillWithin: number): Promise<bigint> {
-  const [{ timestamp: here }, { timestamp: there }] = await Promise.all([getBlock(client), getBlock(target)]),
+  const [here, there] = await Promise.all([timeOn(client, client), timeOn(client, target)]),
     fillBy = (here > there ? here : there) + BigInt(fillWithin),
     latest = here + BigInt(FILL_SECONDS_MAX); // Advance refuses a withdrawal with a later one
   return target === client.l1 && fillBy > latest ? latest : fillBy;

@@ -7,7 +7,7 @@ import {
   getAddress,
   zeroAddress,
 } from "viem";
-import { getBlockNumber, multicall, readContract } from "viem/actions";
+import { getBlockNumber, getCode, multicall, readContract } from "viem/actions";
 import { poolAbi, poolsAbi, registryAbi, rewardsAbi } from "./abi.js";
 import { type BridgeClient, getContracts } from "./contracts.js";
 import { TandemError, ifUnanswered } from "./errors.js";
@@ -100,7 +100,7 @@ export async function getRegistry(client: BridgeClient): Promise<{ address: Addr
 type Factory = { rewards: Address; address: Address };
 
 /** The rewards contracts that have paid the chain and make pools, the present one first. */
-export async function getFactories(client: BridgeClient): Promise<Factory[]> {
+async function findFactories(client: BridgeClient): Promise<Factory[]> {
   const { l1, chain } = client,
     factories: Factory[] = [];
   let rewards = await readContract(l1, { ...(await getContracts(client)).chain, functionName: "rewards" });
@@ -111,9 +111,15 @@ export async function getFactories(client: BridgeClient): Promise<Factory[]> {
     factories.push({ rewards, address });
     rewards = await readContract(l1, { ...contract, functionName: "previousOf", args: [BigInt(chain.id)] });
   }
+  return factories;
+}
+
+/** As `findFactories`, but there must be one. */
+export async function getFactories(client: BridgeClient): Promise<Factory[]> {
+  const factories = await findFactories(client);
   if (factories.length > 0) return factories;
   throw new TandemError(
-    `${chain.name} has the rewards contract of release 0.5 or earlier, which makes no pools. ` +
+    `${client.chain.name} has the rewards contract of release 0.5 or earlier, which makes no pools. ` +
       "Its governance can switch to the new one with tandem l1 upgrade.",
   );
 }
@@ -132,6 +138,15 @@ export async function checkPool(client: BridgeClient, pool: Address): Promise<vo
     return void genuine.set(client, known.add(address));
   await getRegistry(client); // an old one is the likelier reason
   throw new TandemError(`${address} is no pool of ${client.chain.name}, whatever it says of itself. Send it nothing.`);
+}
+
+/** A pool takes ether from Advance as pay for all its delegators, cannot move tokens, and is nobody's on a chain. */
+export async function checkNotPool(client: BridgeClient, to: Address): Promise<void> {
+  if (!(await getCode(client.l1, { address: to }))) return;
+  for (const { address } of await findFactories(client)) {
+    if (await readContract(client.l1, { address, abi: poolsAbi, functionName: "chainOf", args: [to] }))
+      throw new TandemError(`It would be lost: ${to} is a pool, which credits only its own deposits.`);
+  }
 }
 
 function risksOf(unbondSeconds: number): string[] {

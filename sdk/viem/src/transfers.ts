@@ -12,7 +12,7 @@ import {
 import { getBlock, getCode, readContract } from "viem/actions";
 import { type BridgeClient, getContracts, getDeployed, isTrusted } from "./contracts.js";
 import { NotInBlockError, TandemError } from "./errors.js";
-import { type FeeOptions, bridgeRequest, checkRecipientOnL2, feeBudget } from "./inbox.js";
+import { type FeeOptions, bridgeRequest, checkRecipientOnL2, feeBudget, hasL2Bridge } from "./inbox.js";
 import { despiteLag } from "./lag.js";
 import { type RecipientOptions, checkExistsThere } from "./loss.js";
 import {
@@ -39,7 +39,9 @@ import {
   ownsFill,
   prepareOrder,
   readOrder,
+  timeOn,
 } from "./orders.js";
+import { checkNotPool } from "./pools.js";
 import { checkEscape } from "./risks.js";
 import { rpc } from "./rpc.js";
 import { type SendOptions, type WaitOptions, poll, recipientOf, sendFor } from "./send.js";
@@ -81,8 +83,9 @@ export async function transferToChain(client: BridgeClient, parameters: Transfer
   if (!isAddressEqual(l2Bridge.address, (await getContracts(destination)).l2Bridge.address)) {
     throw new TandemError(`${name} is behind another bridge.`);
   }
-  // Without code at that address, the call would succeed and strand its ether.
+  // Without code at that address, the call would succeed and strand its ether, so L1 is asked too.
   if (
+    !(await hasL2Bridge(client)) ||
     !(await getCode(client, l2Bridge)) ||
     !(await readContract(client, { ...l2Bridge, functionName: "announced", args: [id] }))
   ) {
@@ -90,13 +93,14 @@ export async function transferToChain(client: BridgeClient, parameters: Transfer
   }
   const to = await recipientOf(client, parameters.to);
   await checkNotTwin(client, token, to);
+  await checkNotPool(client, to);
   await Promise.all([checkEscape(destination), checkRecipientOnL2(destination, to), checkNotToken(client, token, to)]);
   // With a message, a transfer to an address without code comes back.
   if (message === "0x") await checkExistsThere(client, destination, parameters);
   if (amount !== 0n || message === "0x") await checkAmount(client, { token: await l2TokenOf(client, token), amount });
   const completeOrder = fast && (await prepareOrder(client, destination, { token, amount, to, fast })),
     order = await completeOrder?.(),
-    deadline = (await getBlock(client)).timestamp + BigInt(order ? DEADLINE_SECONDS : validFor);
+    deadline = (await timeOn(client, client)) + BigInt(order ? DEADLINE_SECONDS : validFor);
   const data = encodeFunctionData({
     ...l2Bridge,
     functionName: "send",
@@ -258,7 +262,7 @@ export async function deliverTransfer(client: BridgeClient, parameters: Transfer
   await checkNotToken(client, status.token, redirectTo);
   await checkNotTwin(client, status.token, redirectTo ?? status.order?.payee ?? status.to);
   if (status.order) await getDeployed(client, "advance", destination);
-  if (redirectTo) await checkRecipientOnL2(destination, redirectTo);
+  if (redirectTo) await Promise.all([checkRecipientOnL2(destination, redirectTo), checkNotPool(client, redirectTo)]);
   const data = redirectTo
     ? encodeFunctionData({ ...l2Bridge, functionName: "deliverTo", args: [proof, redirectTo] })
     : encodeFunctionData({ ...l2Bridge, functionName: "deliver", args: [proof] });

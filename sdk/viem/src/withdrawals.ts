@@ -34,6 +34,7 @@ import {
   prepareOrder,
   readOrder,
 } from "./orders.js";
+import { checkNotPool } from "./pools.js";
 import { type RpcMessage, rpc, showsOrders } from "./rpc.js";
 import {
   type Call,
@@ -96,6 +97,7 @@ async function withdrawalCall(client: BridgeClient, { token, amount }: Asset, to
   const { l2Bridge } = await getContracts(client);
   await checkNotToken(client, token, to);
   await checkNotTwin(client, token, to);
+  await checkNotPool(client, to);
   return isToken(token)
     ? {
         to: l2Bridge.address,

@@ -19,6 +19,7 @@ import {
   InvalidInputRpcError,
   createWalletClient,
   custom,
+  decodeFunctionData,
   encodeFunctionData,
   encodePacked,
   erc20Abi,
@@ -83,6 +84,34 @@ const create = async (on: typeof client | typeof l1) =>
   (await mined(on, on.deployContract({ abi, bytecode: bytecode.object, args: [client.account.address] })))
     .contractAddress!;
 const [own, ownThere, ownOnL1] = await Promise.all([create(client), create(destination), create(l1)]);
+
+// ---- a remote node's clock, and its word that the L2 bridge exists
+{
+  const { account, chain } = client,
+    rpcUrls = { default: { http: ["http://node.localhost"] } };
+  let deadline = 0n;
+  async function request(call: { method: string; params: [{ to?: Address; data: Hash }] }) {
+    if (call.method === "eth_estimateGas" && call.params[0].to === l2Bridge.address) {
+      deadline = decodeFunctionData({ ...l2Bridge, data: call.params[0].data }).args.at(-1) as bigint;
+      throw new Error("not sent");
+    }
+    const answer = (await client.request(call as never)) as object;
+    return call.method === "eth_getBlockByNumber" ? { ...answer, timestamp: toHex(2n ** 40n) } : answer;
+  }
+  const transport = custom({ request }, { retryCount: 0 }),
+    remote = createWalletClient({ account, chain: { ...chain, rpcUrls }, transport }),
+    transfer = { destination, amount: 1n, validFor: 1000 };
+  await assert.rejects(remote.extend(tandemActions({ l1 })).transferToChain(transfer), /not sent/);
+  assert(deadline > 0n && deadline <= (await l1.getBlock()).timestamp + 1000n);
+
+  const asked = encodeFunctionData({ ...bridge, functionName: "hasL2Bridge", args: [BigInt(chain.id)] }),
+    lacks = (call: { params?: [{ data?: Hash }] }) =>
+      call.params?.[0]?.data === asked ? Promise.resolve(zeroHash) : l1.request(call as never),
+    bare = createWalletClient({ account, chain: l1.chain, transport: custom({ request: lacks }) });
+  await assert.rejects(remote.extend(tandemActions({ l1: bare })).transferToChain(transfer), {
+    revert: "UnknownDestination",
+  });
+}
 
 // ---- a token that was born on the chain
 const unexported = await client.getMirror({ token: own });

@@ -150,6 +150,9 @@ async function actions() {
   await assert.rejects(user.pushPool({ pool, onStep }), { revert: "NothingToDo" });
   await assert.rejects(user.claimFromPool({ pool, onStep }), { revert: "NothingOwed" });
   await assert.rejects(user.claimFromPool({ pool, to: bridge.address, onStep }), /would be lost/);
+  const toPool = { to: pool, amount: 2n, onStep };
+  await assert.rejects(operator.withdraw({ ...toPool, fast: { fee: 1n } }), /is a pool/);
+  await assert.rejects(operator.forceCall({ ...toPool, value: 1n }), /is a pool/);
   assert.deepEqual(taken(), []);
 
   // The endpoint takes the deposit, and then fails.
