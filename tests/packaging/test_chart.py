@@ -72,6 +72,7 @@ class Chart(unittest.TestCase):
                 (r"signer.options.signer\.guard_db=/tmp/guard.db", "the chart sets signer.guard_db"),
                 ("options.signer.guard_db=/tmp/guard.db", "the chart sets signer.guard_db"),
                 ("options.SIGNER_GUARD_DB=/tmp/guard.db", "is no name"),
+                ("follower.options.logs.level=debug", "is no name"),
                 ("validator.nodes={a,s}", "only the signer may have the validator key"),
                 ("validator.nodes={a,a}", "names a Secret twice"),
                 ("validator.replicas=2", "replicas"),
@@ -94,6 +95,11 @@ class Chart(unittest.TestCase):
         self.assertIn("release's name", template(*ALL, name="1st", code=1).stderr)
         self.assertIn("a draft", template(*ALL, genesis={"validators": []}, code=1).stderr)
         self.assertIn("ConfigMap", template(*ALL, genesis=GENESIS | {"more": "x" * 10**6}, code=1).stderr)
+
+    def test_the_chart_knows_every_option(self):
+        table = (ROOT / "common/config/options.c").read_text()
+        names = re.findall(r'^    [A-Z]+\(\s*\w+, "(\w+)",\s+"(\w+)"', table, re.M)
+        self.assertEqual((CHART / "options.txt").read_text().split(), sorted(map(".".join, names)))
 
     def test_values_as_people_write_them(self):
         with scratch() as folder:

@@ -43,8 +43,8 @@
 {{- $owned := list "node.home" "node.role" "signer.keystore" "signer.guard_db" "signer.listen" "storage.path" "p2p.listen" "rpc.http" "rpc.ws" "ops.listen" "prover.queue" }}
 {{- range list $v $v.validator $v.signer $v.follower $v.workers }}
   {{- range $name, $_ := include "tandem.options" .options | fromJson }}
-    {{- if not (regexMatch "^[a-z0-9]+[.][a-z0-9_]+$" $name) }}
-      {{- fail (printf "options: %q is no name such as log.level" $name) }}
+    {{- if not (has $name ($.Files.Lines "options.txt")) }}
+      {{- fail (printf "options: %q is no name of an option, such as log.level" $name) }}
     {{- end }}
     {{- if has $name $owned }}
       {{- fail (printf "options: the chart sets %s, and its volumes, ports and sign guard rely on that" $name) }}
