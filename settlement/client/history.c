@@ -24,7 +24,7 @@ static bool put_hex(struct l1_buffer *out, const json_t *hex)
     const bool good = bytes != NULL &&
                       td_hex_decode(bytes, cap, &len, TD_HEX_PREFIXED, json_string_value(hex),
                                     json_string_length(hex)) == TD_OK &&
-                      l1_buffer_put(out, bytes, len, L1_ANSWER_BYTES_MAX);
+                      l1_buffer_put(out, bytes, len, L1_WHOLE_BYTES_MAX);
     free(bytes);
     return good;
 }
@@ -44,19 +44,19 @@ static bool put_transaction(struct l1_buffer *out, const json_t *tx)
     return read_address(&head.from, json_object_get(tx, "from")) &&
            (value == NULL || td_quantity_parse(&head.value, value, strlen(value)) == TD_OK) &&
            (!json_is_string(to) || read_address(&head.to, to)) &&
-           l1_buffer_put(out, &head, sizeof head, L1_ANSWER_BYTES_MAX) && put_hex(out, input);
+           l1_buffer_put(out, &head, sizeof head, L1_WHOLE_BYTES_MAX) && put_hex(out, input);
 }
 
 static bool read_transaction(struct l1_buffer *out, const json_t *result, const json_t *error)
 {
-    return error == NULL && l1_buffer_put(out, NULL, 0, L1_ANSWER_BYTES_MAX) &&
+    return error == NULL && l1_buffer_put(out, NULL, 0, L1_WHOLE_BYTES_MAX) &&
            (json_is_null(result) || put_transaction(out, result));
 }
 
 static bool read_block(struct l1_buffer *out, const json_t *result, const json_t *error)
 {
     const json_t *list = json_object_get(result, "transactions");
-    bool good = error == NULL && l1_buffer_put(out, NULL, 0, L1_ANSWER_BYTES_MAX);
+    bool good = error == NULL && l1_buffer_put(out, NULL, 0, L1_WHOLE_BYTES_MAX);
     for (size_t i = 0; i < json_array_size(list) && good; i++)
         good = put_transaction(out, json_array_get(list, i));
     return good;
@@ -64,7 +64,7 @@ static bool read_block(struct l1_buffer *out, const json_t *result, const json_t
 
 static bool read_bytes(struct l1_buffer *out, const json_t *result, const json_t *error)
 {
-    return error == NULL && l1_buffer_put(out, NULL, 0, L1_ANSWER_BYTES_MAX) &&
+    return error == NULL && l1_buffer_put(out, NULL, 0, L1_WHOLE_BYTES_MAX) &&
            (json_is_null(result) || put_hex(out, result));
 }
 
@@ -91,7 +91,7 @@ static bool read_slot(struct l1_buffer *out, const json_t *result, const json_t 
         return read_bytes(out, json_null(), error);
     return text != NULL && td_quantity_parse(&slot, text, strlen(text)) == TD_OK &&
            td_wei_is_u64(&slot) &&
-           l1_buffer_put(out, &slot.limb[0], sizeof(uint64_t), L1_ANSWER_BYTES_MAX);
+           l1_buffer_put(out, &slot.limb[0], sizeof(uint64_t), L1_WHOLE_BYTES_MAX);
 }
 
 bool l1_sent_next(struct l1_sent_list *list, struct l1_sent *out)

@@ -61,8 +61,8 @@ static bool put_creation(struct l1_buffer *out, const json_t *tx)
                 td_hex_decode(code, chars / 2u + 1u, &len, TD_HEX_PREFIXED, input, chars) == TD_OK;
     head.nonce = number.limb[0];
     head.len = len;
-    good = good && l1_buffer_put(out, &head, sizeof head, L1_ANSWER_BYTES_MAX) &&
-           l1_buffer_put(out, code, len, L1_ANSWER_BYTES_MAX);
+    good = good && l1_buffer_put(out, &head, sizeof head, L1_WHOLE_BYTES_MAX) &&
+           l1_buffer_put(out, code, len, L1_WHOLE_BYTES_MAX);
     free(code);
     return good;
 }
@@ -73,7 +73,7 @@ static bool read_creations(struct l1_buffer *out, const json_t *result, const js
     const json_t *txs = json_object_get(result, "transactions");
     const uint8_t found = json_is_array(txs) ? 1 : 0;
     bool good = error == NULL && (found != 0 || json_is_null(result)) &&
-                l1_buffer_put(out, &found, 1, L1_ANSWER_BYTES_MAX);
+                l1_buffer_put(out, &found, 1, L1_WHOLE_BYTES_MAX);
     for (size_t i = 0; good && i < json_array_size(txs); i++) {
         const json_t *tx = json_array_get(txs, i);
         good = json_is_string(json_object_get(tx, "to")) || put_creation(out, tx);

@@ -35,7 +35,7 @@ static bool fixed(void *out, size_t len, const json_t *v)
 
 static bool put(struct l1_buffer *out, const void *bytes, size_t len)
 {
-    return l1_buffer_put(out, bytes, len, L1_ANSWER_BYTES_MAX);
+    return l1_buffer_put(out, bytes, len, L1_WHOLE_BYTES_MAX);
 }
 
 /* Bytes as "0x…", malloc'ed. */

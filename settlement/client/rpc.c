@@ -364,8 +364,8 @@ static void on_end(struct l1_rpc *r, struct endpoint *e, const struct l1_questio
         read_answer(r, e, q, e->http.status);
         return;
     case NODE_HTTP_TOO_LARGE:
-        trouble(e, L1_TROUBLE_TOO_LONG, L1_CAUSE_TOO_LARGE, "%s: an answer of more than %u MiB",
-                q->method, L1_ANSWER_BYTES_MAX >> 20);
+        trouble(e, L1_TROUBLE_TOO_LONG, L1_CAUSE_TOO_LARGE, "%s: an answer of more than %zu MiB",
+                q->method, e->http.body_max >> 20);
         break;
     case NODE_HTTP_TIMED_OUT:
         trouble(e, L1_TROUBLE_LATE, is_of_logs(q) ? L1_CAUSE_TOO_LARGE : L1_CAUSE_UNREACHABLE,
@@ -408,6 +408,8 @@ static struct endpoint *winner(struct l1_rpc *r, uint32_t *votes)
 
 static uint32_t begin(struct l1_rpc *r, const struct l1_question *q, const char *request)
 {
+    const bool is_whole = strcmp(q->method, "eth_getBlockByNumber") == 0 ||
+                          strcmp(q->method, "eth_getTransactionReceipt") == 0;
     uint32_t asked = 0;
     for (uint32_t i = 0; i < r->count; i++) {
         struct endpoint *e = &r->endpoints[i];
@@ -417,6 +419,7 @@ static uint32_t begin(struct l1_rpc *r, const struct l1_question *q, const char 
         e->tried = true;
         e->ended = false;
         e->answer.len = 0;
+        e->http.body_max = is_whole ? L1_WHOLE_BYTES_MAX : L1_ANSWER_BYTES_MAX;
         e->seen.asked++;
         if (node_http_group_post(r->group, &e->http, td_bytes_of_text(request)))
             asked++;

@@ -5,6 +5,10 @@
 
 #include "settlement/client/rpc.h"
 
+/* Of a block or a receipt, which cannot be asked for in parts.  Ethereum's largest block has 8 MiB
+ * (EIP-7934), and a transaction of 2^24 gas can have 44,000 logs: each is about 20 MiB in JSON. */
+#define L1_WHOLE_BYTES_MAX (32u << 20)
+
 /* Bytes that grow up to a limit. */
 struct l1_buffer {
     uint8_t *ptr;

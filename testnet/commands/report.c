@@ -46,28 +46,39 @@ static void read_block(struct block *out, const json_t *answer)
     out->txs = json_array_size(json_object_get(b, "transactions"));
 }
 
-static bool read_blocks(struct report *r, uint32_t node)
+static bool read_page(struct report *r, uint32_t node, uint32_t first, uint32_t count)
 {
-    char text[BLOCKS_MAX * 128u];
-    json_t *answers[BLOCKS_MAX];
+    char text[TESTNET_BATCH_BLOCKS_MAX * 128u];
+    json_t *answers[TESTNET_BATCH_BLOCKS_MAX];
     size_t len = 0;
     text[len++] = '[';
-    for (uint32_t i = 0; i < r->count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         int n =
             snprintf(text + len, sizeof text - len,
                      "%s{\"jsonrpc\":\"2.0\",\"id\":%" PRIu32
                      ",\"method\":\"eth_getBlockByNumber\",\"params\":[\"0x%" PRIx64 "\",false]}",
-                     i == 0 ? "" : ",", i, r->from + i);
+                     i == 0 ? "" : ",", i, r->from + first + i);
         TD_ASSERT(n > 0 && (size_t)n < sizeof text - len - 1u);
         len += (size_t)n;
     }
     text[len++] = ']';
     json_t *root =
-        testnet_rpc_batch(&r->live.clients[node], td_bytes_of(text, len), answers, r->count);
-    for (uint32_t i = 0; root != NULL && i < r->count; i++)
-        read_block(&r->blocks[node][i], answers[i]);
+        testnet_rpc_batch(&r->live.clients[node], td_bytes_of(text, len), answers, count);
+    for (uint32_t i = 0; root != NULL && i < count; i++)
+        read_block(&r->blocks[node][first + i], answers[i]);
     json_decref(root);
     return root != NULL;
+}
+
+static bool read_blocks(struct report *r, uint32_t node)
+{
+    for (uint32_t first = 0; first < r->count; first += TESTNET_BATCH_BLOCKS_MAX) {
+        const uint32_t left = r->count - first;
+        if (!read_page(r, node, first,
+                       left < TESTNET_BATCH_BLOCKS_MAX ? left : TESTNET_BATCH_BLOCKS_MAX))
+            return false;
+    }
+    return true;
 }
 
 /* The first height at which a node that answers has no block or another one; UINT64_MAX: none. */

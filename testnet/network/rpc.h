@@ -11,6 +11,8 @@
 
 /* As node/rpc takes them. */
 #define TESTNET_BATCH_MAX 100u
+/* Blocks in one batch: the hashes of 16,384 transactions take 1.1 MB of an answer's 16 MiB. */
+#define TESTNET_BATCH_BLOCKS_MAX 12u
 
 void testnet_rpc_init(struct node_http_client *c, const struct testnet *t, uint32_t node,
                       uint32_t timeout_ms);

@@ -8,7 +8,7 @@
 #include "testnet/runner/scenario_run.h"
 
 /* Heights asked for at once, so that an answer stays small. */
-#define BATCH 50u
+#define BATCH TESTNET_BATCH_BLOCKS_MAX
 /* The table begins with the checks that every run has. */
 #define FIRST_CHECKS 6u
 #define PROCESSES 4u

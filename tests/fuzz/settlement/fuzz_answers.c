@@ -62,7 +62,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     json_t *root = json_loadb((const char *)data + 1, len - 1, 0, NULL);
     const json_t *result = json_object_get(root, "result"), *error = json_object_get(root, "error");
     if ((result == NULL) != (error == NULL) && l1_readers[which](&out, result, error)) {
-        TD_ASSERT(out.len <= L1_ANSWER_BYTES_MAX);
+        TD_ASSERT(out.len <= L1_WHOLE_BYTES_MAX);
         if (which == L1_READ_RECEIPT && out.len > 0)
             walk(&out, sizeof(struct l1_receipt));
         if (which == L1_READ_EVENTS)
