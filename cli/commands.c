@@ -140,7 +140,7 @@ static void print_help(FILE *to)
     fputs("\n`tandem COMMAND --help` says more.  Results go to standard output, logs to\n"
           "standard error.  Commands that use a home folder take --home DIR (~/.tandem),\n"
           "--config FILE, --log-level L, --log-format F, --no-color, -v and\n"
-          "--section.key=VALUE, and most take --json.\n",
+          "--section.key=VALUE for the options that they read, and most take --json.\n",
           to);
 }
 

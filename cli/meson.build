@@ -4,8 +4,8 @@
 foreach folder : [
   'session',
   'bridge', 'deploy', 'devtools', 'era', 'found', 'user', 'verify',
-  'daemons', 'doctor', 'governance', 'prover',
-  'home', 'l1', 'monitor',
+  'doctor', 'governance', 'prover',
+  'daemons', 'home', 'l1', 'monitor',
   'validator',
   'pool',
 ]

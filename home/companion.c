@@ -13,7 +13,7 @@
 #include "common/codes.h"
 #include "common/exit_codes.h"
 #include "home/log.h"
-#include "home/options.h"
+#include "home/scope.h"
 
 #define RESTART_S 10
 
@@ -79,29 +79,35 @@ static _Noreturn void supervise(const struct node_config *options, const char *p
     }
 }
 
-pid_t node_companion_start(const struct node_config *options, const char *command, int argc,
-                           char **argv, const char *const *omit)
+pid_t node_companion_start(const struct node_cli *cli, const char *command)
 {
-    char program[NODE_PATH_BYTES];
-    char **words = calloc((size_t)argc + 2u, sizeof *words);
+    char program[NODE_PATH_BYTES], first[16];
+    char flags[NODE_CLI_SETTINGS_MAX][sizeof cli->setting_names[0] + 2u];
+    const char *words[8u + 2u * NODE_CLI_SETTINGS_MAX] = {program, first};
+    const char *space = strchr(command, ' ');
     size_t count = 2;
-    pid_t supervisor = -1;
-    if (words != NULL && td_program_path(program, sizeof program, NULL)) {
-        words[0] = program;
-        words[1] = (char *)command; /* execv does not write to it */
-        for (int i = 1; i < argc; i++) {
-            const char *const *word = omit;
-            while (*word != NULL && strcmp(argv[i], *word) != 0)
-                word++;
-            if (*word == NULL)
-                words[count++] = argv[i];
-        }
-        fflush(NULL);
-        supervisor = fork_bound();
+    if (!td_program_path(program, sizeof program, NULL))
+        return -1;
+    (void)snprintf(first, sizeof first, "%.*s", (int)strcspn(command, " "), command);
+    if (space != NULL)
+        words[count++] = space + 1;
+    words[count++] = "--home";
+    words[count++] = cli->home;
+    if (cli->config.file != NULL) {
+        words[count++] = "--config";
+        words[count++] = cli->config.file;
     }
-    if (supervisor == 0)
-        supervise(options, program, words);
-    free(words);
+    for (size_t i = 0; i < cli->setting_count; i++) {
+        if (!node_scope_has(command, cli->settings[i].name))
+            continue;
+        (void)snprintf(flags[i], sizeof flags[i], "--%s", cli->settings[i].name);
+        words[count++] = flags[i];
+        words[count++] = cli->settings[i].value;
+    }
+    fflush(NULL);
+    const pid_t supervisor = fork_bound();
+    if (supervisor == 0) /* execv does not write to the words */
+        supervise(&cli->config, program, (char **)(uintptr_t)words);
     return supervisor;
 }
 

@@ -8,13 +8,13 @@
 
 #include <sys/types.h>
 
-#include "common/config/options.h"
+#include "home/options.h"
 
-/* Run `tandem COMMAND` with argv[1 .. argc) but for the words of `omit`, which NULL ends.  Call it
- * before threads are made and keys are opened.  Exits of the command are logged to standard error
- * as `options` configure it.  Returns the supervisor, or -1 with errno. */
-pid_t node_companion_start(const struct node_config *options, const char *command, int argc,
-                           char **argv, const char *const *omit);
+/* Run `tandem COMMAND` with the home and file of `cli`, which is loaded, and those of its options
+ * that COMMAND reads.  COMMAND has one word or two.  Call it before threads are made and keys are
+ * opened.  Exits of the command are logged to standard error.  Returns the supervisor, or -1 with
+ * errno. */
+pid_t node_companion_start(const struct node_cli *cli, const char *command);
 
 /* Stop both and wait for them.  Does nothing unless supervisor > 0. */
 void node_companion_stop(pid_t supervisor);

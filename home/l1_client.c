@@ -25,6 +25,18 @@ enum td_error node_l1_rpc_new(struct l1_rpc **out, const struct node_config *con
         for (uint32_t i = 0; i < l1.count && i < L1_ENDPOINTS_MAX; i++)
             urls[i] = node_config_item(config, NODE_OPT_L1_ENDPOINTS, i)->text;
     }
+    /* The first host would get the others, with their keys, as a part of its path. */
+    if (url != NULL && (strstr(url, ",http://") != NULL || strstr(url, ",https://") != NULL)) {
+        snprintf(why, 160, "this flag takes one URL, and l1.endpoints several");
+        return TD_E_RANGE;
+    }
+    for (uint32_t i = 0; i < l1.count && i < L1_ENDPOINTS_MAX; i++)
+        for (uint32_t k = 0; k < i; k++)
+            if (strcmp(urls[i], urls[k]) == 0) {
+                snprintf(why, 160, "endpoints %u and %u are the same, and would vote twice", k + 1u,
+                         i + 1u);
+                return TD_E_RANGE;
+            }
     return l1.count == 0 ? TD_E_NOTFOUND : l1_rpc_new(out, &l1, why);
 }
 

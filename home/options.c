@@ -20,6 +20,7 @@
 #include "common/exit_codes.h"
 #include "common/keys/token.h"
 #include "home/credentials.h"
+#include "home/scope.h"
 
 extern char **environ;
 
@@ -183,16 +184,24 @@ static int check_repeat(const struct node_cli *cli, FILE *err, const char *name,
                          "--%s is given twice; give it once, with commas between its values", name);
 }
 
-static bool is_list_setting(const char *name)
+/* NULL if there is no such option. */
+static const struct node_option_info *find_setting(const char *name)
 {
     for (enum node_option option = 0; option < NODE_OPTIONS_COUNT; option++) {
         const struct node_option_info *info = node_option_info(option);
         const size_t len = strlen(info->section);
         if (strncmp(name, info->section, len) == 0 && name[len] == '.' &&
             strcmp(name + len + 1, info->key) == 0)
-            return info->list;
+            return info;
     }
-    return false;
+    return NULL;
+}
+
+/* Whoever repeats one of these means both files. */
+static bool adds_a_file(const char *name)
+{
+    return strcmp(name, "--csv") == 0 || strcmp(name, "--alloc") == 0 ||
+           strcmp(name, "--with") == 0 || strcmp(name, "--copy") == 0;
 }
 
 static bool is_list_flag(const char *usage, const char *name)
@@ -209,8 +218,9 @@ static bool is_list_flag(const char *usage, const char *name)
 
 static int add_setting(struct node_cli *cli, FILE *err, const char *name, const char *value)
 {
-    for (size_t i = 0; i < cli->setting_count; i++)
-        if (strcmp(cli->settings[i].name, name) == 0 && is_list_setting(name) &&
+    const struct node_option_info *info = find_setting(name);
+    for (size_t i = 0; info != NULL && info->list && i < cli->setting_count; i++)
+        if (strcmp(cli->settings[i].name, name) == 0 &&
             check_repeat(cli, err, name, cli->settings[i].value, value) != NODE_EXIT_OK)
             return NODE_EXIT_USAGE;
     if (cli->setting_count == NODE_CLI_SETTINGS_MAX)
@@ -286,6 +296,8 @@ static int take_own(struct node_cli *cli, FILE *err, struct cursor *c, bool *tak
             *f->seen = true;
         else if (value == NULL)
             return mistake(cli, err, "a value is missing after %s", word);
+        else if (adds_a_file(f->name) && *f->value != NULL && strcmp(*f->value, value) != 0)
+            return mistake(cli, err, "%s is given twice, and takes only one", f->name);
         else if (is_list_flag(cli->spec->usage, f->name) &&
                  check_repeat(cli, err, f->name + 2, *f->value, value) != NODE_EXIT_OK)
             return NODE_EXIT_USAGE;
@@ -325,7 +337,8 @@ static int take_global(struct node_cli *cli, FILE *err, struct cursor *c, bool *
         cli->color = false;
     } else if (is_flag(c, "-v", false, &value)) {
         cli->verbose = true;
-        return add_setting(cli, err, "log.level", "debug");
+        if (strstr(cli->spec->usage, "\n  -v ") == NULL) /* else it has a meaning of its own */
+            return add_setting(cli, err, "log.level", "debug");
     } else if (is_flag(c, "--help", false, &value) || is_flag(c, "-h", false, &value)) {
         cli->help = true;
     } else if (is_flag(c, "--home", true, &value) || is_flag(c, "--node.home", true, &value)) {
@@ -432,6 +445,28 @@ static void add_urls(struct node_cli *cli, const char *word)
     }
 }
 
+/* A mistyped option is left to node_cli_load, which suggests another. */
+static int check_scope(const struct node_cli *cli, FILE *err)
+{
+    const char *command = cli->spec->command;
+    const struct node_cli_flag *settle = find_flag(cli->spec, "--settle");
+    const bool has_home = node_scope_has_home(command);
+    if (!has_home && (cli->home_given || cli->file_named))
+        return mistake(cli, err, "%s has no effect on this command",
+                       cli->home_given ? "--home" : "--config");
+    for (size_t i = 0; i < cli->setting_count; i++) {
+        const char *name = cli->settings[i].name;
+        const bool is_of_settle = settle != NULL && node_scope_has("settle", name);
+        if (find_setting(name) == NULL
+                ? has_home
+                : node_scope_has(command, name) || (is_of_settle && *settle->seen))
+            continue;
+        return mistake(cli, err, "--%s has no effect on this command%s", name,
+                       is_of_settle ? " without --settle" : "");
+    }
+    return NODE_EXIT_OK;
+}
+
 int node_cli_parse(struct node_cli *cli, const struct node_cli_spec *spec, FILE *out, FILE *err,
                    int argc, char **argv)
 {
@@ -449,12 +484,8 @@ int node_cli_parse(struct node_cli *cli, const struct node_cli_spec *spec, FILE 
             return code;
     }
     if (cli->help) {
-        fprintf(
-            out,
-            "%s\n\nEverywhere: --home DIR, --config FILE, --log-level L, --log-format text|json, "
-            "%s--no-color,\n-v, and --section.key=VALUE for every option of `tandem config "
-            "defaults`.\n",
-            spec->usage, spec->prints_json ? "--json, " : "");
+        fprintf(out, "%s\n\n", spec->usage);
+        node_scope_print(out, spec->command, spec->prints_json);
         return NODE_EXIT_OK;
     }
     if (cli->json && !spec->prints_json)
@@ -467,7 +498,8 @@ int node_cli_parse(struct node_cli *cli, const struct node_cli_spec *spec, FILE 
             "--sender-password-file needs --sender; the home's keystore has l1.password_file");
     if (cli->word_count < spec->words_min)
         return mistake(cli, err, "an argument is missing");
-    return place(cli, err);
+    const int code = check_scope(cli, err);
+    return code == NODE_EXIT_OK ? place(cli, err) : code;
 }
 
 /* ---- the configuration */
@@ -592,8 +624,11 @@ int node_cli_load(struct node_cli *cli, FILE *err)
             return node_cli_fail(cli, err, NODE_EXIT_CONFIG, "%s", why.text);
     warn_of_variables(cli, err);
     const char *moved = node_config_text(&cli->config, NODE_OPT_NODE_HOME);
+    const char *user = getenv("HOME");
+    /* A home that an earlier release made in a folder "~" stays there. */
+    const bool expands = strncmp(moved, "~/", 2) == 0 && user != NULL && access(moved, F_OK) != 0;
     if (!cli->home_given && moved[0] != '\0')
-        snprintf(cli->home, sizeof cli->home, "%s", moved); /* at most NODE_OPTION_TEXT_MAX */
+        snprintf(cli->home, sizeof cli->home, "%s%s", expands ? user : "", moved + expands);
     else if (!cli->home_given && cli->file_named)
         adopt_folder_of_file(cli);
     return NODE_EXIT_OK;

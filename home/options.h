@@ -4,8 +4,8 @@
  *     argv ──▶ parse ──▶ switches, values, words      (a mistake: usage on `err`, exit 64)
  *                 └────▶ load ──▶ defaults < tandem.toml < TANDEM_… < --section.key   (exit 66, 78)
  *
- * 1. Global everywhere: --home DIR, --config FILE, --log-level L, --log-format F,
- *    --no-color, -v, --help.  Every option of common/config/options.h is --section.key VALUE or
+ * 1. Global, as far as scope.h allows: --home DIR, --config FILE, --log-level L, --log-format F,
+ *    --no-color, -v, --help.  An option of common/config/options.h is --section.key VALUE or
  *    --section.key=VALUE.  A later flag overrides an earlier one, except that a list is given
  *    once.  A command's flag takes a list if its usage has "FLAG LIST", or a comma in its value.
  * 2. HOME is --home (or --node.home), TANDEM_HOME, node.home of the file, ~/.tandem: the first that

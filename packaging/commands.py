@@ -10,7 +10,7 @@ import tomllib
 FLAG = re.compile(r"(?<![\w-])(?:--[a-z][a-z0-9-]*[a-z0-9](?![\w-]|\.\w)|-[a-z](?![\w-]))")
 WORD = re.compile(r"[a-z][a-z0-9-]*")
 # The help of every command that uses the common parser ends with this paragraph.
-COMMON = "\nEverywhere: "
+COMMON = "\nCommon options: "
 REFUSED = re.compile(r'unknown option "([^"]+)"')
 DEPTH_MAX = 3
 
@@ -82,8 +82,9 @@ class Reader:
         below = subcommands(path, text) if len(words) < DEPTH_MAX else []
         if common:
             accepted = self.accepted(words, sorted({*flags, *FLAG.findall(parent_help)}))
-            self.commands.update({f"{path} {word}": Command([], accepted, True) for word in below})
-            self.commands[path] = Command(below, accepted, True)
+            takes_options = "--section.key" in text
+            self.commands.update({f"{path} {word}": Command([], accepted, takes_options) for word in below})
+            self.commands[path] = Command(below, accepted, takes_options)
         else:
             below = [word for word in below if self.read([*words, word], answer.stdout)]
             runs_alone = not below or f"usage: {path} [OPTION]" in text

@@ -214,6 +214,36 @@ static int run_replay(const struct sim_options *o)
     return same ? NODE_EXIT_OK : NODE_EXIT_CHECK_FAILED;
 }
 
+#define MODE(name) (1u << SIM_MODE_##name)
+
+/* Returns a word of the command line that the chosen mode would ignore, or NULL. */
+static const char *stray_option(const struct sim_options *o, int argc, char **argv)
+{
+    static const struct {
+        const char *name;
+        unsigned modes;
+    } OWN[] = {{"--swarm", MODE(SWARM)},
+               {"--replay", MODE(REPLAY)},
+               {"--expect", MODE(REPLAY)},
+               {"--planted", MODE(PLANTED)},
+               {"--only", MODE(PLANTED)},
+               {"--twins", MODE(TWINS)},
+               {"--all", MODE(TWINS)},
+               {"--sample", MODE(TWINS) | MODE(PLANTED)},
+               {"--wan", MODE(WAN)},
+               {"--dead", MODE(WAN)},
+               {"--delta", MODE(WAN)},
+               {"--overload", MODE(BACKLOG)},
+               {"--minutes", ~(MODE(BACKLOG) | MODE(TWINS))},
+               {"--nodes", ~MODE(TWINS)},
+               {"-j", MODE(SWARM) | MODE(TWINS) | MODE(PLANTED)}};
+    for (int i = 1; i < argc; i++)
+        for (size_t k = 0; k < sizeof OWN / sizeof OWN[0]; k++)
+            if (strcmp(argv[i], OWN[k].name) == 0 && (OWN[k].modes >> o->mode & 1u) == 0)
+                return argv[i];
+    return NULL;
+}
+
 static int parse(struct sim_options *o, int argc, char **argv, bool *done)
 {
     for (int i = 1; i < argc; i++) {
@@ -263,8 +293,9 @@ int sim_main(int argc, char **argv)
         return code;
     if (o.dead >= o.cfg.nodes)
         return complain(&o, "--dead must leave somebody alive", NULL);
-    if (o.cfg.delta_ns != DELTA_NS && o.mode != SIM_MODE_WAN)
-        return complain(&o, "--delta needs --wan", NULL);
+    const char *stray = stray_option(&o, argc, argv);
+    if (stray != NULL)
+        return complain(&o, "this kind of run has no use for", stray);
     if (o.cfg.ready > 0 && o.cfg.version == BFT_VERSION_KNOWN)
         return complain(&o, "--ready needs a --protocol below the newest", NULL);
     if (o.cfg.interval_ns < 0)

@@ -10,6 +10,7 @@
 #include "base/host/log_file.h"
 #include "base/host/secret.h"
 #include "chain/envelope/keys.h"
+#include "cli/doctor/rules.h"
 #include "cli/found/check.h"
 #include "cli/verify/keys.h"
 #include "common/codes.h"
@@ -166,6 +167,10 @@ static int open_all(struct starting *s, FILE *err)
                              "Remove [fault] from %s; only a genesis with \"development\": true "
                              "takes faults",
                              s->cli.file);
+    if (node_l1_final(&s->cli.config) == L1_LATEST && !s->genesis.development)
+        return node_cli_fail(&s->cli, err, NODE_EXIT_CONFIG,
+                             "l1.confirmations: \"latest\" is for development chains, since a "
+                             "reorg on L1 can undo a deposit that a final block has credited");
     node_genesis_log(&s->genesis, &s->log);
     code = node_home_transport(&s->cli, err, s->run.transport);
     if (code == NODE_EXIT_OK)
@@ -254,7 +259,6 @@ int node_start_run(FILE *out, FILE *err, int argc, char **argv)
     pid_t settling = 0;
     const struct node_cli_flag flags[] = {{.name = "--settle", .seen = &settle},
                                           {.name = "--replace-envelope-key", .seen = &replace}};
-    const char *const own[] = {flags[0].name, flags[1].name, NULL};
     const struct node_cli_spec spec = {
         .command = "start", .usage = USAGE, .flags = flags, .flag_count = 2};
     struct starting *s = calloc(1, sizeof *s);
@@ -270,6 +274,12 @@ int node_start_run(FILE *out, FILE *err, int argc, char **argv)
     if (code == NODE_EXIT_OK)
         code = node_home_options(&s->cli, err);
     if (code == NODE_EXIT_OK)
+        code = node_rules_enforce_unnoticed(&s->cli, err);
+    if (code == NODE_EXIT_OK && replace &&
+        strcmp(node_config_text(&s->cli.config, NODE_OPT_NODE_ROLE), "follower") == 0)
+        code = node_cli_fail(&s->cli, err, NODE_EXIT_USAGE,
+                             "--replace-envelope-key: a follower registers no key");
+    if (code == NODE_EXIT_OK)
         node_cli_migrate(&s->cli, err);
     if (code == NODE_EXIT_OK)
         code = node_page_files_load(&s->run.page_files, &s->cli, err);
@@ -278,8 +288,7 @@ int node_start_run(FILE *out, FILE *err, int argc, char **argv)
         code = node_cli_fail(&s->cli, err, NODE_EXIT_CONFIG,
                              "--settle needs l1.endpoints: tandem init --l1 URL --home %s",
                              s->cli.home);
-    if (code == NODE_EXIT_OK && settle &&
-        (settling = node_companion_start(&s->cli.config, "settle", argc, argv, own)) < 0)
+    if (code == NODE_EXIT_OK && settle && (settling = node_companion_start(&s->cli, "settle")) < 0)
         code = node_cli_fail(&s->cli, err, NODE_EXIT_INTERNAL, "--settle: %s", strerror(errno));
     if (code == NODE_EXIT_OK)
         code = open_all(s, err);

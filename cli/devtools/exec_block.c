@@ -229,6 +229,8 @@ static int parse(struct run *r, int argc, char **argv, int *path_count)
         return usage(r->err, "which file?", NULL);
     if (*path_count > 1 && r->witness != NULL)
         return usage(r->err, "--witness is of one FILE at a time; unexpected", argv[1]);
+    if (r->slopes && r->witness == NULL)
+        return usage(r->err, "--soft goes with --witness", NULL);
     if (r->each && (r->witness == NULL || r->json))
         return usage(r->err, "--each goes with --witness and without --json", NULL);
     return NODE_EXIT_OK;

@@ -266,10 +266,6 @@ void doctor_check_l1(struct doctor *d)
         check_contracts(d, rpc);
     if (answers && doctor_has_l1(d) && d->validator)
         check_committee(d, rpc);
-    if (doctor_has_l1(d) && !d->genesis->development && node_l1_final(&d->cli.config) == L1_LATEST)
-        doctor_say(
-            d, "L1 finality", DOCTOR_WARN,
-            "l1.confirmations = \"latest\": a reorg on L1 can undo what this node relied on");
     if (d->genesis != NULL && !d->genesis->development && d->has_key)
         check_sole(d);
     if (doctor_has_l1(d) && !d->genesis->development && d->validator)

@@ -166,6 +166,19 @@ static void check_prover(struct rules *r)
                PROVER_BYTES_MIN);
 }
 
+/* Every visitor gets these URLs, and no browser fetches one that has a password. */
+static void check_portal(struct rules *r)
+{
+    static const enum node_option URLS[] = {NODE_OPT_PORTAL_RPC, NODE_OPT_PORTAL_L1_RPC,
+                                            NODE_OPT_PORTAL_DESTINATIONS};
+    for (size_t i = 0; i < COUNT(URLS) && node_config_boolean(r->c, NODE_OPT_PORTAL_ENABLED); i++)
+        for (uint32_t k = 0; k < r->c->values[URLS[i]].count; k++) {
+            const char *host = strstr(r->c->values[URLS[i]].items[k].text, "://");
+            if (host != NULL && memchr(host, '@', 3u + strcspn(host + 3, "/?#")) != NULL)
+                refuse(r, URLS[i], "has a user or password, which the portal would publish");
+        }
+}
+
 static void check_paths(struct rules *r)
 {
     char database[NODE_PATH_BYTES], guard[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
@@ -203,6 +216,8 @@ static void check_chain(struct rules *r, const struct node_genesis *g)
     const bool validator = strcmp(text_of(r, NODE_OPT_NODE_ROLE), "validator") == 0;
     if (node_config_boolean(r->c, NODE_OPT_FAULT_ENABLED) && !g->development)
         refuse(r, NODE_OPT_FAULT_ENABLED, "this chain is not one for development");
+    if (strcmp(text_of(r, NODE_OPT_L1_CONFIRMATIONS), "latest") == 0 && !g->development)
+        refuse(r, NODE_OPT_L1_CONFIRMATIONS, "\"latest\" is for development chains");
     if (l1 && validator && node_config_count(r->c, NODE_OPT_L1_ENDPOINTS) == 0 &&
         node_config_count(r->c, NODE_OPT_SIGNER_NODES) == 0)
         refuse(r, NODE_OPT_L1_ENDPOINTS,
@@ -220,6 +235,7 @@ uint32_t node_rules_check(const struct node_cli *cli, const struct node_genesis 
     check_namespaces(&r);
     check_prover(&r);
     check_paths(&r);
+    check_portal(&r);
     if (g != NULL)
         check_chain(&r, g);
     return r.count;
@@ -244,6 +260,16 @@ int node_rules_enforce(const struct node_cli *cli, const struct node_genesis *g,
     return node_rules_check(cli, g, complain, &to) == 0 ? NODE_EXIT_OK : NODE_EXIT_CONFIG;
 }
 
+int node_rules_enforce_unnoticed(const struct node_cli *cli, FILE *err)
+{
+    struct complaints to = {cli, err};
+    struct rules r = {.cli = cli, .c = &cli->config, .mistake = complain, .ctx = &to};
+    check_namespaces(&r);
+    check_paths(&r);
+    check_portal(&r);
+    return r.count == 0 ? NODE_EXIT_OK : NODE_EXIT_CONFIG;
+}
+
 static void check_named_files(struct rules *r)
 {
     static const enum node_option FILES[] = {NODE_OPT_SIGNER_KEYSTORE,
@@ -257,6 +283,59 @@ static void check_named_files(struct rules *r)
     }
 }
 
+static bool serves(const struct rules *r, const char *name)
+{
+    for (uint32_t i = 0; i < node_config_count(r->c, NODE_OPT_RPC_NAMESPACES); i++)
+        if (strcmp(node_config_item(r->c, NODE_OPT_RPC_NAMESPACES, i)->text, name) == 0)
+            return true;
+    return false;
+}
+
+/* These are no mistakes: whoever turns a feature off for a while keeps its settings. */
+static void warn_of_idle_options(const struct rules *r, const struct node_genesis *g, FILE *err)
+{
+    const bool portal = node_config_boolean(r->c, NODE_OPT_PORTAL_ENABLED);
+    const bool remote = text_of(r, NODE_OPT_SIGNER_REMOTE)[0] != '\0';
+    const bool validator = strcmp(text_of(r, NODE_OPT_NODE_ROLE), "validator") == 0;
+    const bool unpaced = g == NULL || g->block_interval_ms == 0;
+    const struct {
+        enum node_option first, last;
+        bool has_effect;
+        const char *when;
+    } rows[] = {
+        {NODE_OPT_MEMPOOL_IDLE_WAIT, NODE_OPT_MEMPOOL_IDLE_WAIT, unpaced, "with a block interval"},
+        {NODE_OPT_SEQUENCER_BLOCK_GAP, NODE_OPT_SEQUENCER_GAS_PER_SECOND, unpaced,
+         "with a block interval"},
+        {NODE_OPT_SEQUENCER_BLOCK_GAP, NODE_OPT_SEQUENCER_FOLLOWERS, validator, "on a follower"},
+        {NODE_OPT_RPC_JS_TRACERS, NODE_OPT_RPC_JS_TRACERS, serves(r, "debug"),
+         "without the namespace debug"},
+        {NODE_OPT_RPC_ENVELOPE_PASSWORD_FILE, NODE_OPT_RPC_ENVELOPES_PER_MINUTE,
+         text_of(r, NODE_OPT_RPC_ENVELOPE_PAYER)[0] != '\0', "without rpc.envelope_payer"},
+        {NODE_OPT_OPS_TRACES, NODE_OPT_OPS_ABIS, node_config_boolean(r->c, NODE_OPT_OPS_DASHBOARD),
+         "without ops.dashboard"},
+        {NODE_OPT_PORTAL_RPC, NODE_OPT_PORTAL_TOKENS, portal, "without portal.enabled"},
+        {NODE_OPT_PORTAL_NAME, NODE_OPT_PORTAL_L1_EXPLORER, portal, "without portal.enabled"},
+        {NODE_OPT_STORAGE_DROP_ARCHIVE, NODE_OPT_STORAGE_DROP_ARCHIVE,
+         !node_config_boolean(r->c, NODE_OPT_STORAGE_ARCHIVE), "with storage.archive"},
+        {NODE_OPT_STORAGE_ADDRESS_INDEX, NODE_OPT_STORAGE_ADDRESS_INDEX, serves(r, "ots"),
+         "without the namespace ots"},
+        {NODE_OPT_UPGRADE_HEIGHT, NODE_OPT_UPGRADE_HEIGHT,
+         node_config_number(r->c, NODE_OPT_UPGRADE_VERSION) > 0, "without upgrade.version"},
+        {NODE_OPT_SIGNER_KEYSTORE, NODE_OPT_SIGNER_KEYSTORE, !remote, "with signer.remote"},
+        {NODE_OPT_SIGNER_YIELD, NODE_OPT_SIGNER_YIELD, remote, "without signer.remote"},
+        {NODE_OPT_LOG_ROTATE_BYTES, NODE_OPT_LOG_ROTATE_BYTES,
+         text_of(r, NODE_OPT_LOG_FILE)[0] != '\0', "without log.file"},
+    };
+    struct node_config defaults;
+    node_config_init(&defaults);
+    for (size_t i = 0; i < COUNT(rows); i++)
+        for (enum node_option o = rows[i].first; !rows[i].has_effect && o <= rows[i].last; o++)
+            if (!node_config_same(r->c, &defaults, o))
+                node_cli_warn(r->cli, err, "%s.%s has no effect %s", node_option_info(o)->section,
+                              node_option_info(o)->key, rows[i].when);
+    node_config_reset(&defaults);
+}
+
 int node_rules_report(const struct node_cli *cli, FILE *out, FILE *err)
 {
     struct complaints to = {cli, err};
@@ -266,6 +345,7 @@ int node_rules_report(const struct node_cli *cli, FILE *out, FILE *err)
     struct node_checked *c = node_checked_read(path, NODE_GENESIS_NO_STATE);
     const bool has_genesis = c->report.err == TD_OK;
     r.count = node_rules_check(cli, has_genesis ? &c->genesis : NULL, complain, &to);
+    warn_of_idle_options(&r, has_genesis ? &c->genesis : NULL, err);
     node_checked_free(c);
     if (has_genesis)
         check_named_files(&r);

@@ -14,6 +14,9 @@ uint32_t node_rules_check(const struct node_cli *cli, const struct node_genesis 
 /* The same with each mistake as a complaint on `err`: NODE_EXIT_OK or NODE_EXIT_CONFIG. */
 int node_rules_enforce(const struct node_cli *cli, const struct node_genesis *g, FILE *err);
 
+/* The same for the mistakes that a node would not notice. */
+int node_rules_enforce_unnoticed(const struct node_cli *cli, FILE *err);
+
 /* `tandem config check` after loading: the rules, and in a home with a genesis also that the files
  * which options name are there.  On success it says so on `out`, and names options without effect.
  */

@@ -88,7 +88,9 @@ const char *node_draft_word(const struct node_draft *d, const char *key)
 static void apply_flag(struct founding *f, const char *flag, const char *key, const char *text,
                        const char *need)
 {
-    if (text != NULL)
+    if (text != NULL && node_draft_word(f->d, key) != NULL)
+        node_genesis_refuse(&f->mistakes, TD_E_MALFORMED, "%s: is set by a flag too", key);
+    else if (text != NULL)
         node_genesis_set(&f->g, &f->mistakes, key, text);
     else if (need != NULL && !f->g.development && node_draft_word(f->d, key) == NULL)
         node_genesis_refuse(&f->mistakes, TD_E_MALFORMED, "%s is missing: %s", flag, need);
@@ -101,6 +103,9 @@ static void apply_arguments(struct founding *f)
     const char *why, *given = node_draft_word(d, "profile");
     const char *name = given != NULL ? given : d->profile;
     enum node_profile profile;
+    if (given != NULL && d->profile != NULL && strcmp(given, d->profile) != 0 &&
+        node_profile_parse(&profile, d->profile))
+        node_genesis_refuse(&f->mistakes, TD_E_MALFORMED, "profile: differs from --profile");
     if (name != NULL && node_profile_parse(&profile, name))
         node_profile_apply(&f->g, profile);
     apply_flag(f, "--name", "name", d->name, "the chain's name");
@@ -118,6 +123,8 @@ static void apply_arguments(struct founding *f)
         if (equals == NULL)
             node_genesis_refuse(&f->mistakes, TD_E_MALFORMED,
                                 "\"%.60s\" is not KEY=VALUE, such as epochLength=600", word);
+        else if (node_draft_word(d, key) != equals + 1 && node_draft_word(d, key) != NULL)
+            node_genesis_refuse(&f->mistakes, TD_E_MALFORMED, "%s: is given twice", key);
         else if (strcmp(key, "l1.contract") == 0 || strcmp(key, "l1.deployer") == 0)
             node_genesis_refuse(&f->mistakes, TD_E_MALFORMED,
                                 "%s: follows from --sender or --deployer", key);
@@ -298,6 +305,9 @@ static int found(struct founding *f)
                              "--profile is single, fast, production, testnet or development, "
                              "not \"%.40s\"",
                              d->profile);
+    if (d->cli->sender_password != NULL && (d->no_l1 || d->deployer != NULL))
+        return node_cli_fail(d->cli, d->err, NODE_EXIT_USAGE,
+                             "--sender-password-file: there is no key with --no-l1 or --deployer");
     apply_arguments(f);
     const char *wrong = check_data(f);
     if (wrong != NULL)

@@ -54,7 +54,7 @@ static const struct {
 static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
 {
     struct node_cli cli;
-    struct node_draft d = {.cli = &cli, .out = out, .err = err, .path = "genesis.json"};
+    struct node_draft d = {.cli = &cli, .out = out, .err = err};
     /* Each command takes a run of these. */
     const struct node_cli_flag flags[] = {
         {.name = "--stake", .value = &d.stake},
@@ -87,8 +87,11 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
     int code = node_cli_parse(&cli, &spec, out, err, argc, argv);
     if (code != NODE_EXIT_OK || cli.help)
         return code;
-    if (COMMANDS[which].run == node_draft_check && cli.word_count == 1)
-        d.path = cli.words[0];
+    const bool names_file = COMMANDS[which].run == node_draft_check && cli.word_count == 1;
+    if (names_file && d.path != NULL)
+        return node_cli_fail(&cli, err, NODE_EXIT_USAGE, "FILE or --genesis, not both");
+    if (d.path == NULL)
+        d.path = names_file ? cli.words[0] : "genesis.json";
     code = node_cli_load(&cli, err);
     if (code == NODE_EXIT_OK)
         code = COMMANDS[which].run(&d);

@@ -12,6 +12,8 @@
 #include "cli/found/init_internal.h"
 #include "cli/found/settings.h"
 #include "common/exit_codes.h"
+#include "home/ports.h"
+#include "p2p/resolve.h"
 
 #define P2P_PORT "30645"
 #define SIGNER_PORT "30646"
@@ -68,26 +70,53 @@ static bool is_default(const struct node_init *n, enum node_option option)
            strcmp(node_init_option(n, option), node_option_info(option)->initial) == 0;
 }
 
-/* By default a node listens on this machine only, which suits no validator among others. */
+constexpr size_t SOCKET_BYTES = NODE_OPTION_TEXT_MAX + 16u;
+
+/* Where a node listens whose peers dial `address`, which may be empty. */
+static void listen_for(char out[SOCKET_BYTES], const char *address)
+{
+    char host[256];
+    uint16_t port;
+    if (!node_socket_split(host, sizeof host, &port, address))
+        snprintf(out, SOCKET_BYTES, "0.0.0.0:" P2P_PORT);
+    else if (p2p_host_scope(host) == P2P_SCOPE_LOOPBACK)
+        snprintf(out, SOCKET_BYTES, "%s", address);
+    else
+        snprintf(out, SOCKET_BYTES, "%s:%u", address[0] == '[' ? "[::]" : "0.0.0.0", port);
+}
+
+/* For a flag that stands for an option, which its own flag must not set too. */
+static int choose_once(struct node_init *n, const char *flag, enum node_option option,
+                       const char *value)
+{
+    char name[64];
+    name_of(name, option);
+    return n->chosen[option] ? NODE_INIT_FAIL(n, NODE_EXIT_USAGE,
+                                              "%s sets %s, so give only one of the two", flag, name)
+                             : node_init_choose(n, flag, option, value);
+}
+
+/* By default a node listens on this machine only, which suits no validator among others.  A
+ * p2p.listen that followed from an earlier address follows the new one. */
 static int choose_address(struct node_init *n)
 {
     const char *address = n->flags.address;
-    char text[NODE_OPTION_TEXT_MAX + 16u];
-    const char *any = "0.0.0.0", *port = P2P_PORT;
+    char text[SOCKET_BYTES];
+    listen_for(text, node_init_option(n, NODE_OPT_P2P_EXTERNAL_ADDRESS));
+    const bool follows = is_default(n, NODE_OPT_P2P_LISTEN) ||
+                         (address != NULL && !n->chosen[NODE_OPT_P2P_LISTEN] &&
+                          strcmp(text, node_init_option(n, NODE_OPT_P2P_LISTEN)) == 0);
     if (address != NULL) {
         const char *colon = strrchr(address, ':');
         const bool has_port = colon != NULL && strchr(colon, ']') == NULL;
         snprintf(text, sizeof text, "%.1024s%s", address, has_port ? "" : ":" P2P_PORT);
-        const int code = node_init_choose(n, "--address", NODE_OPT_P2P_EXTERNAL_ADDRESS, text);
+        const int code = choose_once(n, "--address", NODE_OPT_P2P_EXTERNAL_ADDRESS, text);
         if (code != NODE_EXIT_OK)
             return code;
-        any = address[0] == '[' ? "[::]" : strncmp(address, "127.", 4) == 0 ? NULL : any;
-        port = has_port ? colon + 1 : port;
     }
-    if (!is_default(n, NODE_OPT_P2P_LISTEN) || (address == NULL && !n->flags.validator))
+    if (!follows || (address == NULL && !n->flags.validator))
         return NODE_EXIT_OK;
-    if (any != NULL) /* else a loopback address, which is where it listens too */
-        snprintf(text, sizeof text, "%s:%s", any, port);
+    listen_for(text, address != NULL ? node_init_option(n, NODE_OPT_P2P_EXTERNAL_ADDRESS) : "");
     return node_init_choose(n, "--address", NODE_OPT_P2P_LISTEN, text);
 }
 
@@ -100,24 +129,22 @@ static int choose_options(struct node_init *n)
         access(n->cli->file, F_OK) != 0)
         code = node_init_choose(n, "a home without a key", NODE_OPT_NODE_ROLE, "follower");
     if (code == NODE_EXIT_OK && f->l1 != NULL)
-        code = node_init_choose(n, "--l1", NODE_OPT_L1_ENDPOINTS, f->l1);
+        code = choose_once(n, "--l1", NODE_OPT_L1_ENDPOINTS, f->l1);
     if (code == NODE_EXIT_OK && f->protocol != NULL)
-        code = node_init_choose(n, "--protocol", NODE_OPT_UPGRADE_VERSION, f->protocol);
+        code = choose_once(n, "--protocol", NODE_OPT_UPGRADE_VERSION, f->protocol);
     if (code == NODE_EXIT_OK && f->node != NULL)
-        code = node_init_choose(n, "--node", NODE_OPT_SIGNER_NODES, f->node);
+        code = choose_once(n, "--node", NODE_OPT_SIGNER_NODES, f->node);
     if (code == NODE_EXIT_OK && f->node != NULL && is_default(n, NODE_OPT_SIGNER_LISTEN))
         code = node_init_choose(n, "--node", NODE_OPT_SIGNER_LISTEN, "0.0.0.0:" SIGNER_PORT);
     return code;
 }
 
-/* A named file that does not exist yet is no mistake here: the home gets its own. */
+/* A named file that does not exist yet is no mistake here: it is made. */
 static int load_options(struct node_init *n)
 {
     struct node_cli *cli = n->cli;
-    if (cli->file_named && access(cli->file, F_OK) != 0) {
+    if (cli->file_named && access(cli->file, F_OK) != 0)
         cli->file_named = false;
-        node_cli_home_path(cli->file, cli, "tandem.toml");
-    }
     struct stat st;
     if (stat(cli->home, &st) == 0 && !S_ISDIR(st.st_mode))
         return node_home_folder(cli, n->err, cli->home, NULL); /* which says why not */
@@ -163,6 +190,9 @@ int node_init_prepare(struct node_init *n)
     if (!f->validator && (f->owner != NULL || f->password_file != NULL || f->registration != NULL))
         return NODE_INIT_FAIL(n, NODE_EXIT_USAGE,
                               "--owner, --password-file and --registration go with --validator");
+    if (f->genesis == NULL && (f->replace || f->existing_chain) && !f->follower)
+        return NODE_INIT_FAIL(n, NODE_EXIT_USAGE,
+                              "--replace and --existing-chain go with --genesis");
     int code = load_options(n);
     if (code == NODE_EXIT_OK)
         code = choose_options(n);

@@ -72,6 +72,23 @@ static int check_replaceable(const struct node_init *n, const char *path,
                           loads ? "" : here->report.text[NODE_FINDING_INVALID][0]);
 }
 
+/* Of two files with one hash. */
+static bool have_same_hints(const struct node_genesis *a, const struct node_genesis *b)
+{
+    bool same = strcmp(a->name, b->name) == 0 && a->profile == b->profile &&
+                a->ordering == b->ordering && a->proving_capacity == b->proving_capacity &&
+                a->proven_within_ms == b->proven_within_ms &&
+                td_addr_eq(&a->deployer, &b->deployer) && td_addr_eq(&a->factory, &b->factory);
+    for (uint32_t i = 0; same && i < a->validator_count; i++) {
+        const struct node_genesis_validator *v = &a->validators[i],
+                                            *w = node_genesis_validator(b, &v->member.addr);
+        same = w != NULL && memcmp(v->transport, w->transport, sizeof v->transport) == 0 &&
+               strcmp(v->host, w->host) == 0 && v->port == w->port &&
+               strcmp(v->name, w->name) == 0 && td_addr_eq(&v->owner, &w->owner);
+    }
+    return same;
+}
+
 static int plan_given(struct node_init *n, const char *path, const struct node_checked *here)
 {
     const char *from = n->flags.genesis;
@@ -97,7 +114,14 @@ static int plan_given(struct node_init *n, const char *path, const struct node_c
                                     "%s is a draft that still needs validators\nTo become one of "
                                     "them, add --validator; else wait for the final file",
                                     from);
-    /* With the same hash, addresses of validators may still have been corrected. */
+    /* A rebuild takes only the chain from its file. */
+    if (same && !n->flags.replace && !n->flags.follower &&
+        !have_same_hints(&here->genesis, &n->given->genesis))
+        return NODE_INIT_FAIL(n, NODE_EXIT_CANT_CREATE,
+                              "%s is of the same chain, but has other hints, such as hosts or "
+                              "owners, and stays as it is\nTo put this file in its place, add "
+                              "--replace",
+                              path);
     n->store_genesis = !same || n->flags.replace;
     n->other_chain = !same && here->report.err != TD_E_NOTFOUND;
     if (n->other_chain)

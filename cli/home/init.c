@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "chain/genesis/profile.h"
 #include "cli/doctor/rules.h"
+#include "cli/found/check.h"
 #include "cli/found/init.h"
 #include "common/exit_codes.h"
 
@@ -65,6 +67,16 @@ int node_init_run(FILE *out, FILE *err, int argc, char **argv)
 
 /* ---- config */
 
+static void apply_profile(struct node_cli *cli)
+{
+    char path[NODE_PATH_BYTES];
+    node_cli_home_path(path, cli, "genesis.json");
+    struct node_checked *c = node_checked_read(path, NODE_GENESIS_NO_STATE);
+    if (c->report.err == TD_OK)
+        node_profile_configure(&cli->config, &c->genesis);
+    node_checked_free(c);
+}
+
 static int show_config(FILE *out, FILE *err, int argc, char **argv)
 {
     bool origin = false;
@@ -81,8 +93,10 @@ static int show_config(FILE *out, FILE *err, int argc, char **argv)
     int code = node_cli_parse(&cli, &spec, out, err, argc, argv);
     if (code == NODE_EXIT_OK && !cli.help)
         code = node_cli_load(&cli, err);
-    if (code == NODE_EXIT_OK && !cli.help)
+    if (code == NODE_EXIT_OK && !cli.help) {
+        apply_profile(&cli);
         node_config_print(&cli.config, out, origin);
+    }
     node_cli_free(&cli);
     return code;
 }

@@ -227,6 +227,10 @@ static int export_key(const struct node_cli *cli, FILE *out, FILE *err, const st
     size_t len = 0;
     const char *name = cli->word_count > 0 ? cli->words[0] : NULL;
     char path[NODE_PATH_BYTES];
+    if (f->password_file != NULL && !f->unsafe_raw)
+        return node_cli_fail(
+            cli, err, NODE_EXIT_USAGE,
+            "--password-file goes with --unsafe-raw; a keystore keeps its password");
     node_home_key_path(path, cli, name != NULL && node_key_name_good(name) ? name : "");
     node_home_key_look(&file, path); /* exporting does not need the address */
     int code = file.unnamed ? NODE_EXIT_OK : node_home_signer(cli, err, name, &file);

@@ -198,10 +198,17 @@ static void print_config(struct bundle *b, FILE *out)
 
 static void print_doctor(struct bundle *b, FILE *out)
 {
-    char *argv[] = {(char *)"doctor", (char *)"--json",   (char *)"--home",
-                    b->cli.home,      (char *)"--config", b->cli.file};
+    char flags[NODE_CLI_SETTINGS_MAX][sizeof b->cli.setting_names[0] + 2u];
+    char *argv[6u + 2u * NODE_CLI_SETTINGS_MAX] = {(char *)"doctor",   (char *)"--json",
+                                                   (char *)"--home",   b->cli.home,
+                                                   (char *)"--config", b->cli.file};
     /* A file that is not there may only be left out. */
     int argc = access(b->cli.file, F_OK) == 0 ? 6 : 4;
+    for (size_t i = 0; i < b->cli.setting_count; i++) {
+        snprintf(flags[i], sizeof flags[i], "--%s", b->cli.settings[i].name);
+        argv[argc++] = flags[i];
+        argv[argc++] = (char *)b->cli.settings[i].value;
+    }
     (void)node_doctor_run(out, out, argc, argv);
 }
 

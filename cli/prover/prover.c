@@ -430,6 +430,8 @@ static int keys(struct prover_command *c)
 {
     if (c->wrap || c->setup_name != NULL)
         return prover_wrap_keys(c);
+    if (c->file != NULL)
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "--out is for the key of --wrap");
     int code = c->guest == NULL && c->elf_path == NULL ? choose_guest(c) : NODE_EXIT_OK;
     if (code != NODE_EXIT_OK)
         return code;
@@ -475,6 +477,8 @@ static int list(struct prover_command *c)
 
 static int fleet(struct prover_command *c)
 {
+    if (strcmp(c->cli.words[0], "serve") == 0 && c->cli.json)
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "serve has no result in JSON");
     if (strcmp(c->cli.words[0], "serve") == 0)
         return prover_fleet(&c->w, PROVER_FLEET_SERVE);
     if (strcmp(c->cli.words[0], "status") == 0)
@@ -571,53 +575,53 @@ struct command {
     const char *name;
     int (*run)(struct prover_command *c);
     uint16_t words_min, words_max;
-    const char *flags; /* beside the common ones */
+    const char *flags;
     const char *words, *about;
 };
 
-#define COMMON_FLAGS 4u
+#define GUEST "--elf --guest --threads --device "
 #define SETS "--set --setup "
 #define ONCHAIN "--onchain --verifier --l1 --sender"
 
 static const struct command COMMANDS[] = {
-    {"run", run, 1, 1, SETS "--out --wrap " ONCHAIN,
+    {"run", run, 1, 1, GUEST SETS "--out --wrap " ONCHAIN,
      "INPUT [--elf IMAGE] [--out FILE] [--onchain --verifier ADDRESS …]",
      "prove what the guest program does with the bytes of INPUT, segment by segment.  --onchain:\n"
      "      INPUT is a block's witness, and this is `final` and `verify --onchain` in one"},
-    {"verify", verify, 1, 1, SETS ONCHAIN,
+    {"verify", verify, 1, 1, GUEST SETS ONCHAIN,
      "PROOF [--elf IMAGE] [--onchain --verifier ADDRESS [--l1 URL] [--sender FILE]]",
      "check PROOF and print the output that it shows"},
     {"inspect", inspect, 1, 1, "", "PROOF", "what PROOF says of itself, unchecked"},
-    {"bench", prover_bench, 0, 2, "--out --repeat --gas-rate",
+    {"bench", prover_bench, 0, 2, GUEST "--out --repeat --gas-rate",
      "[WITNESS WITNESS | [INPUT] [--elf IMAGE]] [--device N] [--repeat N] [--gas-rate N] [--json]",
      "prove two runs (by default blocks of 40 transfers), their leaves and a join, or one run of\n"
      "      any program; show where the time goes, and how many cores a gas rate needs"},
-    {"check", prover_check, 0, NODE_CLI_WORDS_MAX, "--out --scale --limit",
+    {"check", prover_check, 0, NODE_CLI_WORDS_MAX, GUEST "--out --scale --limit",
      "[PART…] [--device N] [--scale X] [--limit TIME] [--out FILE] [--json]",
      "test and measure a GPU in a few minutes, and write a report.  The parts are card,\n"
      "      self-check, plain, proof, kernels, transfers, erc20, swaps, latency, profile and\n"
      "      network; and, only if it is named, sanitizer"},
-    {"final", prover_final, 1, 1, SETS "--out --wrap " ONCHAIN,
+    {"final", prover_final, 1, 1, GUEST SETS "--out --wrap " ONCHAIN,
      "WITNESS [--out FILE] [--wrap [--setup FILE]]",
      "prove a witness for L1: its segments, their aggregation and the final proof"},
-    {"batch", batch, 1, NODE_CLI_WORDS_MAX, "", "WITNESS…",
+    {"batch", batch, 1, NODE_CLI_WORDS_MAX, GUEST, "WITNESS…",
      "add the jobs for one proof for L1 of several runs, each of which begins where the one\n"
      "      before ended: `tandem exec block --each --witness` writes them"},
-    {"add", add, 1, 1, "", "INPUT [--elf IMAGE]", "add a job: the proof that `run` makes"},
-    {"work", work, 0, 0, "--name --lease --listen --setup",
+    {"add", add, 1, 1, GUEST, "INPUT [--elf IMAGE]", "add a job: the proof that `run` makes"},
+    {"work", work, 0, 0, GUEST "--name --lease --listen --setup",
      "[--elf IMAGE] [--name NAME] [--lease TIME] [--listen HOST:PORT]",
      "be a worker for the jobs in HOME/data/jobs.db or at prover.queue, until told to stop"},
     {"list", list, 0, 0, "", "", "the jobs, who works on them, and how long it will take"},
     {"fleet", fleet, 1, 1, "", "status [--json] | serve [--ops.listen HOST:PORT]",
      "workers, jobs and throughput: shown once, or served to Prometheus"},
-    {"get", get, 1, 1, SETS "--out", "JOB --out FILE [--elf IMAGE]",
+    {"get", get, 1, 1, GUEST SETS "--out", "JOB --out FILE [--elf IMAGE]",
      "verify a finished job's proof and take it out"},
     {"retry", retry, 1, 1, "", "JOB", "try a job again that failed"},
-    {"keys", keys, 0, 0, SETS "--out --wrap", "[--elf IMAGE | --wrap | --setup FILE]",
+    {"keys", keys, 0, 0, GUEST SETS "--out --wrap", "[--elf IMAGE | --wrap | --setup FILE]",
      "program identities, verifying keys and W, as L1 pins them; or the key of one image"},
-    {"contract", prover_contract, 0, 0, "--out --set", "--out FILE",
+    {"contract", prover_contract, 0, 0, GUEST "--out --set", "--out FILE",
      "the verifying key as the contract on L1 wants it"},
-    {"setup", prover_setup, 1, 2, "--out --setup", "check [FILE] | make FILE",
+    {"setup", prover_setup, 1, 2, GUEST "--out --setup", "check [FILE] | make FILE",
      "check the set-up of pairing proofs; or write the development one, for tests"},
     {"security", prover_security, 0, 0, "", "",
      "bits that are proven of each parameter set, round by round"},
@@ -673,14 +677,14 @@ static int dispatch(struct prover_command *c, const struct command *command, int
     if (usage == NULL)
         return NODE_EXIT_INTERNAL;
     snprintf(name, sizeof name, "prover %s", command->name);
-    const size_t own = node_cli_select_flags(
-        flags + COMMON_FLAGS, sizeof flags / sizeof flags[0] - COMMON_FLAGS, command->flags);
+    const size_t count =
+        node_cli_select_flags(flags, sizeof flags / sizeof flags[0], command->flags);
     const struct node_cli_spec spec = {.command = name,
                                        .prints_json =
                                            strstr("bench check fleet", command->name) != NULL,
                                        .usage = usage,
                                        .flags = flags,
-                                       .flag_count = COMMON_FLAGS + own,
+                                       .flag_count = count,
                                        .words_min = command->words_min,
                                        .words_max = command->words_max};
     int code = node_cli_parse(&c->cli, &spec, c->out, c->err, argc, argv);

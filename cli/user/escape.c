@@ -31,6 +31,10 @@ int node_escape_command(FILE *out, FILE *err, int argc, char **argv)
     int code = node_cli_parse(&cli, &spec, out, err, argc, argv);
     if (code != NODE_EXIT_OK || cli.help)
         return code;
+    if (o.status && (beneficiary != NULL || no_worker))
+        return node_cli_fail(
+            &cli, err, NODE_EXIT_USAGE,
+            "--status proves nothing, so it takes no --beneficiary or --no-worker");
     o.has_request = request != NULL;
     o.own_worker = !no_worker;
     if (request != NULL && !node_cli_number(&o.request, request, 0, INT64_MAX))

@@ -72,9 +72,9 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
            "which transaction goes first; auto: as the genesis file says, else tip"),
 
     DURATION(SEQUENCER_BLOCK_GAP, "sequencer", "block_gap", "0s", 0, SECOND,
-             "at block interval 0: least time between own blocks; 0s: the profile's, or none"),
+             "at block interval 0: least time between own blocks; 0s: none; unset, the profile's"),
     INTEGER(SEQUENCER_GAS_PER_SECOND, "sequencer", "gas_per_second", "0", 0, TIB,
-            "at block interval 0: most gas ordered in a second; 0: the profile's, or no limit"),
+            "at block interval 0: most gas ordered in a second; 0: no limit; unset, the profile's"),
     OPTION(SEQUENCER_FOLLOWERS, "sequencer", "followers", ID, true, "", NULL, 0, 0,
            "transport ids of nodes whose heads a sole sequencer checks before it signs"),
 
@@ -139,7 +139,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
          "L1's JSON-RPC URL for browsers; empty: the portal has no bridge"),
     TEXTS(PORTAL_DESTINATIONS, "portal", "destinations", "",
           "JSON-RPC URLs of the chains that it offers transfers to"),
-    TEXTS(PORTAL_TOKENS, "portal", "tokens", "", "addresses on L1 of the tokens that it lists"),
+    OPTION(PORTAL_TOKENS, "portal", "tokens", ADDRESS, true, "", NULL, 0, 0,
+           "addresses on L1 of the tokens that it lists"),
     OPTION(PORTAL_FILLERS, "portal", "fillers", LINK, true, "", NULL, 0, 0,
            "base URLs of the fillers whose offers it shows; empty: no fast transfers"),
     TEXT(PORTAL_NAME, "portal", "name", "", "its title; empty: the chain's name"),
@@ -219,7 +220,7 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     TEXTS(L1_ENDPOINTS, "l1", "endpoints", "", "JSON-RPC URLs of L1; all of them are asked"),
     INTEGER(L1_QUORUM, "l1", "quorum", "0", 0, 16, "endpoints that must agree; 0: more than half"),
     CHOICE(L1_CONFIRMATIONS, "l1", "confirmations", "finalized", "finalized safe latest",
-           "which L1 blocks count; latest is for development only"),
+           "which L1 blocks count; latest is refused outside development chains"),
     GWEI(L1_MAX_FEE, "l1", "max_fee_gwei", "200", WEI_PER_GWEI / 1000, 1000000 * WEI_PER_GWEI,
          "most that a call pays per gas; new transactions wait above half of it"),
     GWEI(L1_MIN_TIP, "l1", "min_tip_gwei", "0.1", 0, 1000000 * WEI_PER_GWEI,
@@ -287,7 +288,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     CHOICE(LOG_FORMAT, "log", "format", "text", "text json",
            "form of a line; json: one object each"),
     TEXT(LOG_FILE, "log", "file", "",
-         "appended to, and reopened on SIGHUP, for logrotate; empty: standard error"),
+         "of `tandem start` or `tandem signer`, reopened on SIGHUP; empty, and for other "
+         "daemons: standard error"),
     BYTES(LOG_ROTATE_BYTES, "log", "rotate_bytes", "104857600", 0, TIB,
           "size at which the file is rotated, keeping FILE.1 to FILE.5; 0: never"),
 

@@ -356,29 +356,13 @@ static void print_status(const struct escape *e)
                       f->final_requests, f->chain.overdue_at, f->final_at);
 }
 
-/* With this command's home and settings. */
 static pid_t start_worker(const struct node_cli *cli)
 {
-    char names[NODE_CLI_SETTINGS_MAX][sizeof cli->setting_names[0] + 2u];
-    const char *words[8u + 2u * NODE_CLI_SETTINGS_MAX] = {"prover", "work", "--home", cli->home};
-    int count = 4;
-    if (cli->file_named) {
-        words[count++] = "--config";
-        words[count++] = cli->file;
-    }
-    for (size_t i = 0; i < cli->setting_count; i++) {
-        if (strncmp(cli->settings[i].name, "prover.", 7) != 0)
-            continue;
-        (void)snprintf(names[i], sizeof names[i], "--%.63s", cli->settings[i].name);
-        words[count++] = names[i];
-        words[count++] = cli->settings[i].value;
-    }
     /* Its lines go to standard error: standard output may be JSON. */
     const int out = fflush(stdout) == 0 ? fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0) : -1;
     if (out < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
         return -1;
-    const pid_t worker = node_companion_start(&cli->config, "prover", count,
-                                              (char **)(uintptr_t)words, (const char *[]){NULL});
+    const pid_t worker = node_companion_start(cli, "prover work");
     (void)dup2(out, STDOUT_FILENO);
     (void)close(out);
     return worker;

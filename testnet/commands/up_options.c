@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/host/list.h"
+#include "cli/found/check.h"
 #include "common/exit_codes.h"
 #include "home/argument.h"
 #include "testnet/commands/up_internal.h"
@@ -167,6 +168,52 @@ static int choose_proofs(struct up *u)
 
 /* ---- what the folder has */
 
+static bool has_stakes(const struct node_genesis *g, const struct testnet *t)
+{
+    for (uint32_t i = 0; i < g->validator_count; i++) {
+        uint64_t node;
+        if (!node_cli_number(&node, g->validators[i].name + 1, 0, t->validators - 1u) ||
+            g->validators[i].member.stake != t->stakes[node])
+            return false;
+    }
+    return true;
+}
+
+/* The options that only the folder's genesis remembers. */
+static int compare_genesis(struct up *u, const struct testnet *old)
+{
+    struct testnet *t = &u->net;
+    char path[NODE_PATH_BYTES];
+    if (u->chain_id == NULL && u->gas == NULL && u->epoch == NULL && u->stake == NULL)
+        return NODE_EXIT_OK;
+    t->validators = old->validators; /* who take the stakes in turn */
+    const bool stakes_fit = u->stake == NULL || read_stakes(t, u->stake);
+    testnet_path(path, old, 0, "genesis.json");
+    struct node_checked *c = node_checked_read(path, NODE_GENESIS_NO_STATE);
+    const struct node_genesis *g = &c->genesis;
+    const char *other = NULL;
+    int code = NODE_EXIT_OK;
+    if (c->report.err != TD_OK)
+        code = node_checked_print(c, u->err, path, NODE_FINDING_INVALID);
+    else if (u->chain_id != NULL && g->chain_id != t->chain_id)
+        code = FAIL(u, NODE_EXIT_CONFIG,
+                    "%s holds a network with the chain id %" PRIu64
+                    "\nStart anew: --fresh; or in another folder: --dir",
+                    old->dir, g->chain_id);
+    else if (u->gas != NULL && g->params.gas_limit != t->gas_limit)
+        other = "--gas-limit";
+    else if (u->epoch != NULL && g->epoch_length != t->epoch_length)
+        other = "--epoch-length";
+    else if (u->stake != NULL && !(stakes_fit && has_stakes(g, t)))
+        other = "--stake";
+    node_checked_free(c);
+    return other == NULL ? code
+                         : FAIL(u, NODE_EXIT_CONFIG,
+                                "%s holds a network with another %s\n"
+                                "Start anew: --fresh; or in another folder: --dir",
+                                old->dir, other);
+}
+
 /* An option that is left out means what the folder has. */
 static int compare(struct up *u, struct testnet *old)
 {
@@ -216,15 +263,7 @@ static int compare(struct up *u, struct testnet *old)
                     "%s holds a network that was not made from this --genesis and --alloc\n"
                     "Start anew: --fresh; or in another folder: --dir",
                     old->dir);
-    if (u->chain_id == NULL)
-        return NODE_EXIT_OK;
-    const int code = testnet_read_genesis(old, &u->cli, u->err);
-    return code != NODE_EXIT_OK || old->chain_id == t->chain_id
-               ? code
-               : FAIL(u, NODE_EXIT_CONFIG,
-                      "%s holds a network with the chain id %" PRIu64
-                      "\nStart anew: --fresh; or in another folder: --dir",
-                      old->dir, old->chain_id);
+    return compare_genesis(u, old);
 }
 
 static void adopt(struct up *u, const struct testnet *old)
@@ -295,6 +334,17 @@ static int check_large(struct up *u)
     return NODE_EXIT_OK;
 }
 
+/* Returns a flag that was given, and means nothing without an L1; or NULL. */
+static const char *flag_for_l1(const struct up *u)
+{
+    return u->prover != NULL && strcmp(u->prover, "off") != 0 ? "--prover"
+           : u->memory != NULL                                ? "--prover-memory"
+           : u->net.queue != NULL                             ? "--queue"
+           : u->net.l1_key != NULL                            ? "--l1-key"
+           : u->cli.setting_count > 0                         ? "--prover.KEY"
+                                                              : NULL;
+}
+
 int up_choose(struct up *u)
 {
     struct testnet *t = &u->net;
@@ -323,6 +373,8 @@ int up_choose(struct up *u)
     if (code == NODE_EXIT_OK)
         code = testnet_services_choose(t, &u->cli, u->out, u->err, l1, t->mock ? "off" : u->prover,
                                        u->existing);
+    if (code == NODE_EXIT_OK && !t->has_l1 && !u->existing && flag_for_l1(u) != NULL)
+        code = FAIL(u, NODE_EXIT_USAGE, "%s needs an L1", flag_for_l1(u));
     if (code == NODE_EXIT_OK)
         code = testnet_committee_choose(t, &u->cli, u->err, u->data, u->existing);
     if (code == NODE_EXIT_OK && u->proofs != NULL)

@@ -75,11 +75,6 @@ static int read_options(struct dev *d, uint64_t *port, const struct node_cli *cl
                      EXEC_VERSION_MAX) ||
         !read_number(&d->origin.height, cli, "--fork-block", f->fork_block, 0, DEV_NUMBER_MAX))
         return NODE_EXIT_USAGE;
-    if (cli->setting_count > 0)
-        return node_cli_fail(
-            cli, stderr, NODE_EXIT_USAGE,
-            "%s is an option of a node; `tandem dev --help` lists those that apply",
-            cli->settings[0].name);
     if (d->origin.url == NULL && f->fork_block != NULL)
         return node_cli_fail(cli, stderr, NODE_EXIT_USAGE, "--fork-block needs --fork URL");
     if (d->origin.url != NULL && f->timestamp != NULL)

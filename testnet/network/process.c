@@ -17,6 +17,7 @@
 #include "base/core/assert.h"
 #include "base/host/clock.h"
 #include "base/host/folder.h"
+#include "home/scope.h"
 #include "testnet/faults/mistakes.h"
 #include "testnet/virtual/kernel/control.h"
 
@@ -106,12 +107,17 @@ int testnet_node_command(char program[NODE_PATH_BYTES], struct testnet_words *w,
     FILE *flags = fopen(path, "re");
     if (flags == NULL && errno != ENOENT)
         return -1;
+    const bool is_settle = strcmp(command, "settle") == 0;
     while (flags != NULL && w->count < TESTNET_WORDS_MAX - 1u &&
-           fgets(path, sizeof path, flags) != NULL)
-        testnet_words_add(w, "%.*s", (int)strcspn(path, "\n"), path);
+           fgets(path, sizeof path, flags) != NULL) {
+        char option[64] = "";
+        (void)sscanf(path, "--%63[^=]", option);
+        if (node_scope_has(is_settle ? "settle" : "start", option))
+            testnet_words_add(w, "%.*s", (int)strcspn(path, "\n"), path);
+    }
     if (flags != NULL)
         fclose(flags);
-    testnet_mistake_words(w, t, node, strcmp(command, "settle") == 0);
+    testnet_mistake_words(w, t, node, is_settle);
     testnet_path(path, t, node, TESTNET_PROGRAM_LINK);
     const ssize_t len = readlink(path, program, NODE_PATH_BYTES - 1u);
     if (len < 0)

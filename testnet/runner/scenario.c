@@ -9,6 +9,7 @@
 #include "common/config/options.h"
 #include "common/config/suggest.h"
 #include "common/fault/fault.h"
+#include "home/scope.h"
 #include "node/ops/metric_names.h"
 #include "testnet/faults/abuse.h"
 #include "testnet/faults/mistakes.h"
@@ -311,6 +312,8 @@ static void add_option(struct parse *p, const struct node_toml_value *v,
         (void)snprintf(name, sizeof name, "%.*s", (int)(equals - v->text), v->text);
     if (equals == NULL || node_config_flag(&config, &why, name, equals + 1) != TD_OK)
         refuse(p, v->line, v->column, "options: %.140s", why.text);
+    else if (!node_scope_has("start", name) && !node_scope_has("settle", name))
+        refuse(p, v->line, v->column, "options: neither a node nor its daemon reads %s", name);
     else if ((size_t)snprintf(flags + len, SCENARIO_FLAGS_BYTES - len, "--%s\n", v->text) >=
              SCENARIO_FLAGS_BYTES - len)
         refuse(p, v->line, v->column, "options: more than %u bytes for one node",
@@ -605,6 +608,35 @@ static void end_of(struct parse *p, const struct node_toml_table *t, struct scen
         bad(p, t, f->lasts_until ? "until" : "blocks", "l1 = true in [network]");
 }
 
+/* Refuses a key that only other kinds of fault read. */
+static void check_keys_of_kind(struct parse *p, const struct node_toml_table *t, const char *kind)
+{
+    static const struct {
+        const char *keys, *kinds;
+    } OWN[] = {{"point ", "kill "},
+               {"to flap jitter loss rate ", "partition link "},
+               {"oneway ", "partition "},
+               {"delay ", "partition link busy answer "},
+               {"skew ", "clock "},
+               {"disk ", "disk "},
+               {"byz ", "byz "},
+               {"rpc ", "rpc "},
+               {"io ", "io "},
+               {"call file nth ", "power io "},
+               {"program ", "upgrade "},
+               {"method share ", "answer "},
+               {"what ", "operator answer l1 submitter prover forge validator "}};
+    for (uint32_t i = 0; i < p->toml->entry_count && !p->failed; i++) {
+        const struct node_toml_entry *e = &p->toml->entries[i];
+        if (strcmp(e->table, t->name) != 0 || e->table_index != t->index)
+            continue;
+        for (size_t k = 0; k < sizeof OWN / sizeof OWN[0]; k++)
+            if (listed(OWN[k].keys, e->key) && !listed(OWN[k].kinds, kind))
+                refuse(p, e->value.line, e->value.column, "%s: has no effect on the kind %s",
+                       e->key, kind);
+    }
+}
+
 static void fault(struct parse *p, const struct node_toml_table *t)
 {
     struct scenario_fault f = {.line = t->line};
@@ -630,14 +662,10 @@ static void fault(struct parse *p, const struct node_toml_table *t)
             "upgrade l1 "
             "submitter prover forge or validator");
     }
-    if (has(p, t, "program") && !f.upgrades)
-        bad(p, t, "program", "kind = \"upgrade\" beside it");
     f.gate = gate_of(p, t);
     if (scenario_is_gated(&f.gate) && has(p, t, "times"))
         bad(p, t, "times", "no after_block or after_batch beside it");
     f.hits_second = number(p, t, "chain", 1, 1, 2) == 2;
-    if (f.victim != SCENARIO_ANSWERS && (has(p, t, "method") || has(p, t, "share")))
-        bad(p, t, has(p, t, "share") ? "share" : "method", "kind = \"answer\" beside it");
     if (!p->failed)
         (f.victim == SCENARIO_ANSWERS                ? answers_of
          : has(p, t, "command") || has(p, t, "user") ? client_of
@@ -649,6 +677,7 @@ static void fault(struct parse *p, const struct node_toml_table *t)
         words_of(p, t, &f.fault);
     if (!p->failed)
         machine_of(p, t, &f);
+    check_keys_of_kind(p, t, kind);
     if (!p->failed)
         put_faults(p, t, &f);
 }

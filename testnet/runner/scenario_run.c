@@ -367,7 +367,12 @@ static int run(struct scenario_run *r, bool is_virtual)
     const char *flag = testnet_virtual_flag_given(&r->virtual);
     if (flag != NULL && !is_virtual)
         return node_cli_fail(&r->cli, r->err, NODE_EXIT_USAGE, "%s needs --virtual", flag);
+    if (r->base != NULL && is_virtual)
+        return node_cli_fail(&r->cli, r->err, NODE_EXIT_USAGE,
+                             "--base-port has no effect with --virtual, which has its own ports");
     int code = read_file(r, &text, &len);
+    if (code == NODE_EXIT_OK && r->l1_node != NULL && !r->s.l1)
+        code = node_cli_fail(&r->cli, r->err, NODE_EXIT_USAGE, "--l1: this scenario has no L1");
     if (code == NODE_EXIT_OK)
         code = scenario_network_choose(r, is_virtual || simk_is_inside());
     if (code == NODE_EXIT_OK)

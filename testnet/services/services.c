@@ -16,6 +16,7 @@
 #include "home/home.h"
 #include "home/l1_client.h"
 #include "home/npm.h"
+#include "home/scope.h"
 #include "l1/deploy/plan.h"
 #include "testnet/l1/backing.h"
 #include "testnet/l1/l1_node.h"
@@ -338,12 +339,12 @@ static int start_deploy(struct testnet *t, const char *program, bool bound)
     return failed;
 }
 
-static void add_prover_options(struct testnet_words *w, const struct testnet *t)
+static void add_prover_options(struct testnet_words *w, const struct testnet *t,
+                               const char *command)
 {
-    static const char SECTION[] = "prover.";
     const struct node_cli *cli = t->up_cli;
     for (size_t i = 0; cli != NULL && i < cli->setting_count && w->count < TESTNET_WORDS_MAX; i++)
-        if (strncmp(cli->settings[i].name, SECTION, sizeof SECTION - 1u) == 0)
+        if (node_scope_has(command, cli->settings[i].name))
             testnet_words_add(w, "--%s=%s", cli->settings[i].name, cli->settings[i].value);
 }
 
@@ -353,7 +354,7 @@ int testnet_settle_start(struct testnet *t, uint32_t node, bool bound)
     struct testnet_words w = {.count = 0};
     int result = testnet_node_command(program, &w, t, node, "settle");
     if (node == 0) /* it plans for the prover */
-        add_prover_options(&w, t);
+        add_prover_options(&w, t, "settle");
     if (result == 0)
         result = start(t, testnet_settle_service(node), program, w.argv, bound);
     testnet_words_free(&w);
@@ -371,7 +372,7 @@ int testnet_prover_start(struct testnet *t, enum testnet_prover how, bool bound)
     testnet_path(home, t, 0, NULL);
     for (size_t i = 0; i < sizeof honest / sizeof honest[0]; i++)
         testnet_words_add(&w, "%s", honest[i]);
-    add_prover_options(&w, t);
+    add_prover_options(&w, t, "prover work");
     if (how == TESTNET_PROVER_STARVED)
         testnet_words_add(&w, STARVED);
     const int result = testnet_own_program(program, lies ? "-byz" : "") == 0

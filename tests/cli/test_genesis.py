@@ -292,7 +292,8 @@ class Inputs(Case):
                 file = json.loads((INPUTS / name).read_text())
                 file["validators"] = [v | {"host": ""} for v in file["validators"]]
                 self.write(f"{name}/genesis.json", file)
-                self.assertEqual(self.json("init", "--home", name, "--genesis", INPUTS / name)["genesis"], known)
+                given = self.write("given.json", file)
+                self.assertEqual(self.json("init", "--home", name, "--genesis", given)["genesis"], known)
                 with self.start(name, servers["ops.listen"], blocks=0) as node:
                     self.assertIn("T1091", node.text())
 

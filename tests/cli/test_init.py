@@ -6,10 +6,13 @@ import pathlib
 import re
 import shutil
 import sys
+import tarfile
 import tomllib
 
 from tests.lib.cli import ALICE, BOB, INPUTS, MISTYPED, NEW, Case
 from tests.lib.counted import run_counted
+from tests.lib.endpoint import Endpoint
+from tools.lib import ports
 from tools.lib.abi import ZERO
 
 
@@ -211,6 +214,29 @@ class Init(Case):
             self.assertIn(says, self.assertExit(0, "init", "--home", home, "--genesis", "final.json").stderr)
         self.assertNotIn("registration", self.assertExit(0, "init", "--home", "d", "--genesis", "final.json").stderr)
 
+    def test_a_node_listens_where_its_newest_address_says(self):
+        for flags, listen in ((["--address", "localhost:4000"], "localhost:4000"),
+                              (["--address", "[::1]:4000"], "[::1]:4000"),
+                              (["--address", "node.example:4001"], "0.0.0.0:4001"),
+                              (["--address", "node.example:4002"], "0.0.0.0:4002"),
+                              (["--p2p.listen", "10.0.0.1:4003"], "10.0.0.1:4003"),
+                              (["--address", "node.example:4004"], "10.0.0.1:4003")):
+            self.assertExit(0, "init", "--home", "h", *flags)
+            self.assertEqual(self.options("h")["p2p.listen"], f'"{listen}"')
+
+    def test_a_named_file_is_made_and_a_home_may_begin_with_a_tilde(self):
+        self.assertExit(0, "init", "--home", "h", "--config", "other.toml", "--node.name=other")
+        self.assertExit(0, "config", "show", "--config", "other.toml", says='name = "other"')
+        self.assertExit(0, "init", "--config", self.write("moved.toml", 'node.home = "~/moved"'))
+        self.assertTrue((self.folder / "moved/keys").is_dir())
+
+    def test_other_hints_are_not_dropped_and_the_profile_shows(self):
+        self.found_alone()
+        self.write("hints.json", self.read("genesis.json") | {"profile": "fast"})
+        self.assertExit(73, "init", "--home", "v", "--genesis", "hints.json", says="other hints")
+        self.assertExit(0, "init", "--home", "v", "--genesis", "hints.json", "--replace")
+        self.assertEqual(self.options("v")["storage.snapshot_blocks"], "4096")
+
     def test_options_are_written_into_a_file_that_people_edited(self):
         (self.folder / "h").mkdir()
         self.write("h/tandem.toml",
@@ -342,6 +368,85 @@ class Typed(Case):
         self.assertExit(64, "prover", "final", "input", "--setup", "development", says="for a proof with")
         self.assertExit(64, "fill", "list", "--l1", first, says="list takes no --l1")
         self.assertExit(64, "l1", "account", "--sender-password-file", "password", says="needs --sender")
+
+    def test_an_option_that_the_command_never_reads_is_refused(self):
+        for line in ("status --rpc.http=a:1", "settle --log.file=log", "prover work --ops.listen=a:1",
+                     "signer --p2p.listen=a:1", "bridge deposit 1 --l1.daily_budget_gwei=1",
+                     "start --l1.max_fee_gwei=1", "start --settle --prover.devices=1", "testnet down --home h",
+                     "testnet status --config c", "testnet up -n 0 --rpc.gas_cap=1",
+                     "db check --storage.prune=1", "program pack p --log-level=debug"):
+            self.assertExit(64, *line.split(), says="has no effect on this command")
+
+    def test_flags_that_cancel_each_other_are_refused(self):
+        for line, says in (("genesis add-account --csv a --csv b", "given twice"),
+                           ("genesis check a --genesis b", "not both"),
+                           ("genesis new --no-l1 --sender-password-file p", "no key"),
+                           ("init --protocol 3 --upgrade.version 4", "only one"),
+                           ("init --replace", "with --genesis"),
+                           ("keys export --password-file p", "with --unsafe-raw"),
+                           ("start --node.role follower --replace-envelope-key", "follower"),
+                           ("escape --status --no-worker", "proves nothing"),
+                           ("prover list --device 1", "unknown option"),
+                           ("prover keys --guest 0.5 --out f", "--wrap"),
+                           ("prover fleet serve --json --prover.queue=none", "no result in JSON"),
+                           ("testnet run kill_all --l1 geth", "has no L1"),
+                           ("testnet run kill_all --virtual --base-port 9000", "no effect"),
+                           ("exec block f --soft", "with --witness"),
+                           ("sim --minutes 1 --nodes 4 --dead 1", "no use for"),
+                           ("sim --minutes 1 --nodes 4 --swarm 2 --replay", "no use for"),
+                           ("sim rollup --print --modes plain --old /bin/sh", "mode old")):
+            self.assertExit(64, *line.split(), says=says)
+        for words in (["name=other"], ["deltaMs=1", "deltaMs=2"], ["--profile", "single", "profile=fast"]):
+            self.assertExit(78, *NEW, "--no-l1", *words)
+
+    def test_an_endpoint_counts_once(self):
+        with Endpoint(None, lambda *_: 503) as l1:
+            self.assertExit(78, *NEW, "--deployer", ALICE, "--l1", f"{l1.url}/key,{l1.url}/other", says="one URL")
+            self.found_alone()
+            self.assertExit(78, "settle", "--home", "v", f"--l1.endpoints={l1.url},{l1.url}", says="vote twice")
+            self.assertFalse(l1.calls)
+
+    def test_a_block_of_l1_may_have_the_largest_size(self):
+        block = {"number": "0x1", "hash": "0x" + "11" * 32, "parentHash": "0x" + "22" * 32, "baseFeePerGas": "0x1",
+                 "timestamp": "0x1", "transactions": [{"input": "0x" + "00" * (8 << 20)}]}
+        results = {"eth_chainId": "0x5", "eth_getBlockByNumber": block, "eth_getTransactionCount": "0x0"}
+        with Endpoint(None, lambda method, _: {"result": results.get(method)}) as l1:
+            self.assertExit(0, *NEW, "--deployer", ALICE, "--l1", l1.url, "--l1.max_head_age=0s")
+
+
+class Mistakes(Case):
+    def test_a_node_does_not_start_with_a_setting_that_cannot_hold(self):
+        self.found_alone()
+        guard = (self.folder / "v/guard.db").read_bytes()
+        for flags, says in (("--rpc.namespaces=eth,debg", "no namespace"), ("--log.file=guard.db", "sign guard"),
+                            ("--portal.tokens=USDC", "an address"),
+                            ("--portal.enabled=true --portal.l1_rpc=https://user:key@l1.example", "would publish")):
+            # A node that got past the check would end for want of this file.
+            self.assertExit(78, "start", "--home", "v", "--signer.password_file=none", *flags.split(), says=says)
+        self.assertEqual((self.folder / "v/guard.db").read_bytes(), guard)
+
+    def test_only_a_development_chain_takes_the_newest_block_of_l1_as_final(self):
+        self.assertExit(0, *NEW, "--no-l1")
+        self.register("v")
+        self.assertExit(0, "genesis", "add-validator", "v/registration.json")
+        self.assertExit(0, "init", "--home", "v", "--genesis", "genesis.json")
+        for command in ("start", "config check"):
+            self.assertExit(78, *command.split(), "--home", "v", "--signer.password_file=none",
+                            "--l1.confirmations=latest", says="for development chains")
+
+    def test_a_check_names_options_without_effect(self):
+        self.found_alone()
+        self.assertEqual(self.assertExit(0, "config", "check", "--home", "v").stderr, "")
+        for flag in "upgrade.height=5", "sequencer.gas_per_second=1", "rpc.js_tracers=true", "portal.name=x":
+            self.assertExit(0, "config", "check", "--home", "v", "--upgrade.version=0", f"--{flag}",
+                            says=f"{flag.split('=')[0]} has no effect")
+
+    def test_a_bundle_examines_the_options_of_its_command_line(self):
+        self.assertExit(0, "init", "--home", "h")
+        self.assertExit(0, "debug", "bundle", "--home", "h", "--out", "b.tar", "--rpc.namespaces=debg",
+                        *ports.flags(ports.listening()))
+        with tarfile.open(self.folder / "b.tar") as bundle:
+            self.assertIn(b"debg", bundle.extractfile("tandem-debug/doctor.json").read())
 
 
 class Settle(Case):

@@ -105,7 +105,7 @@ class Guest(unittest.TestCase):
         net = self.enterContext(Stored(TANDEM, name, release=release))
         l1 = self.enterContext(Anvil(*ETHEREUM, "--load-state", net.dir / "l1/state.json", port=net.base + 9))
         released, other = self.installed(), self.installed(changed=release)
-        where = ("--home", net.home(), f"--l1.endpoints={l1}", "--p2p.peers=", *net.listening(0))
+        where, alone = ("--home", net.home(), f"--l1.endpoints={l1}"), ("--p2p.peers=", *net.listening(0))
         warning = f"{file} is not the guest image of release {release}"
 
         self.assertEqual(run(released, "prover", "keys", *where).stdout,
@@ -115,7 +115,7 @@ class Guest(unittest.TestCase):
         said = run(other, "l1", "verify", *where, code=1)
         self.assertNotIn(warning, said.stderr)
         self.assertRegex(said.stdout, rf"✗ verifiers .* {release}, not of the one in use\n.*without {variable}\b")
-        rows = run(other, "doctor", "--json", *where, code=1).json()
+        rows = run(other, "doctor", "--json", *where, *alone, code=1).json()
         self.assertEqual([row["check"] for row in rows if row.get("warning") and warning in row["text"]], [check])
         self.assertIn("not of the one in use", str([row for row in rows if not row["good"]]))
 
@@ -142,14 +142,14 @@ class Guest(unittest.TestCase):
             run(released, *upgrade)
             l1.pass_time(UPGRADE_S)
             run(released, *upgrade)
-            self.compare_the_newest(where)
+            self.compare_the_newest(where, alone)
 
-    def compare_the_newest(self, where):
+    def compare_the_newest(self, where, alone):
         other, warning = self.installed(changed="0.5"), "tandem-guest.elf is not the guest image of release 0.5"
         said = run(other, "l1", "verify", *where, code=1)
         self.assertIn(warning, said.stderr)
         self.assertRegex(said.stdout, r"✗ verifiers .* 0.5, not of the one in use\n.*without GUEST\b")
-        rows = run(other, "doctor", "--json", *where, code=1).json()
+        rows = run(other, "doctor", "--json", *where, *alone, code=1).json()
         self.assertEqual([row["check"] for row in rows if row.get("warning") and warning in row["text"]],
                          ["guest image"])
         self.assertEqual(run(self.installed(), "prover", "keys", "--upgrade.version=4", *where).stdout,

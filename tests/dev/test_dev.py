@@ -464,7 +464,7 @@ class BadInput(Case):
 
     def test_the_command_line(self):
         for code, text, *flags in ((64, "--port takes", "--port", 65536), (64, "--chain-id takes", "--chain-id", 0),
-                                   (64, "needs --fork", "--fork-block", 1), (64, "of a node", "--rpc.gas_cap=1"),
+                                   (64, "needs --fork", "--fork-block", 1), (64, "no effect", "--rpc.gas_cap=1"),
                                    (69, "--port 0", "--port", self.dev.socket[1]),
                                    (69, "the forked chain", "--fork", f"http://{free_address()}"),
                                    (69, "no such block", "--fork", self.dev, "--fork-block", 5)):

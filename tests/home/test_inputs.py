@@ -105,9 +105,10 @@ class Configuration(Case):
     def test_a_running_node_escapes_its_name_and_refuses_dense_requests(self):
         self.init()
         servers = listening()
-        options = ["--config", INPUTS / "name.toml", "--home", self.home, "--node.role=follower",
-                   "--storage.min_free_bytes=0", "--storage.cache_bytes=1048576", *flags(servers)]
-        node = self.enterContext(Process(BINARY, "start", *options, "--log.format=json"))
+        options = ["--config", INPUTS / "name.toml", "--home", self.home, f"--ops.listen={servers['ops.listen']}"]
+        node = self.enterContext(Process(BINARY, "start", *options, *flags(servers), "--node.role=follower",
+                                         "--storage.min_free_bytes=0", "--storage.cache_bytes=1048576",
+                                         "--log.format=json"))
         node.until("its status", lambda: run(BINARY, "status", *options, code=None).returncode == 0)
         outputs = [self.tandem(*words.split(), *options).stdout for words in ("status", "top", "config show")]
         body = json.dumps(request("eth_call", *[{}] * 600_001), separators=(",", ":")).encode()

@@ -5,7 +5,7 @@ import re
 
 from tests.lib.paths import secret
 from tools.lib.abi import ETHER
-from tools.lib.ports import flags
+from tools.lib.ports import variables
 from tools.lib.process import Process, run, show_logs
 from tools.lib.rpc import Client, fetch
 from tools.lib.wallet import CHAIN_ID
@@ -42,7 +42,7 @@ class Node:
         """Starts the node, or with `words` another daemon of its home."""
         words = words or ("start",)
         self.processes[words[0]] = Process(*self.wrapper, self.chain.tandem, *words, "--home", self.home,
-                                           *flags(self.options), log=self.home / f"{words[0]}.log")
+                                           env=variables(self.options), log=self.home / f"{words[0]}.log")
 
     def stop(self, name="start"):
         process = self.processes.pop(name)

@@ -76,10 +76,11 @@ class Serving(unittest.TestCase):
             node.until("it serves", net.node_status)
             self.assertEqual([net.page(path)[0] for path in ("/portal", "/portal.json")], [404, 404])
         self.assertIn("x: No such file", run(TANDEM, "start", "--home", net.home(), "--ops.abis=x", code=78).stderr)
-        node = net.start_node(0, "--portal.enabled=true", "--portal.tokens", 'a"b,c', f"--portal.fillers={net.ops}")
+        node = net.start_node(0, "--portal.enabled=true", "--portal.destinations", 'a"b,c',
+                              f"--portal.fillers={net.ops}")
         node.until("it serves", net.node_status)
         self.assertEqual(json.loads(net.page("/portal.json")[1]), {
-            "rpc": str(net.l2), "l1Rpc": "", "destinations": [], "tokens": ['a"b', "c"], "development": True,
+            "rpc": str(net.l2), "l1Rpc": "", "destinations": ['a"b', "c"], "tokens": [], "development": True,
             "mockProofs": False, "explorer": net.ops + "/#", "fillers": [net.ops]})
         self.assertRegex(str(net.page("/portal")), "503.*make portal")
         (self.folder / "portal.html").write_text("<p>")

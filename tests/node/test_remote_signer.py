@@ -19,7 +19,7 @@ from tests.lib.counted import run_counted
 from tests.lib.home import ADDRESS, GENESIS
 from tests.lib.paths import scratch, secret
 from tests.lib.simulator import enter_simulator
-from tools.lib.ports import flags, free_address, listening
+from tools.lib.ports import flags, free_address, listening, variables
 from tools.lib.process import Process, run
 from tools.lib.rpc import page
 from tools.lib.waiting import until
@@ -34,7 +34,7 @@ REGISTER = ("l1", "register", "--registry", "0x" + "11" * 20, "--owner", SECOND[
 
 
 class Home:
-    """A home with free ports. `options` are given as flags to every command."""
+    """A home with free ports. `options` are given to every command."""
 
     def __init__(self, case, name, key=None):
         self.case, self.path, self.process = case, case.folder / name, None
@@ -50,11 +50,12 @@ class Home:
             self.run(0, "guard", "new", "--never-signed")
 
     def run(self, code, *arguments, bare=False):
-        done = run(BINARY, *arguments, *([] if bare else flags(self.options)), "--home", self.path, code=code)
+        done = run(BINARY, *arguments, "--home", self.path, env={} if bare else variables(self.options), code=code)
         return done.stdout if code == 0 else done.stdout + done.stderr
 
     def start(self, command="start"):
-        self.process = self.case.enterContext(Process(BINARY, command, "--home", self.path, *flags(self.options)))
+        self.process = self.case.enterContext(Process(BINARY, command, "--home", self.path,
+                                                      env=variables(self.options)))
 
     def stop(self):
         self.case.assertEqual(self.process.stop(), 0)

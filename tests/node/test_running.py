@@ -39,6 +39,7 @@ class Running(unittest.TestCase):
         self.servers = listening()
         self.flags = ["--signer.password_file=password", "--log.file=logs/t.log", "--storage.min_free_bytes=0",
                       *flags(self.servers)]
+        self.ops = f"--ops.listen={self.servers['ops.listen']}"
 
     def run_ok(self, *arguments):
         return run(BINARY, *arguments, "--home", self.home).stdout
@@ -48,7 +49,7 @@ class Running(unittest.TestCase):
                                          stdout=subprocess.DEVNULL))
 
     def status(self):
-        done = run(BINARY, "status", "--json", *self.flags, "--home", self.home, code=None)
+        done = run(BINARY, "status", "--json", self.ops, "--home", self.home, code=None)
         return json.loads(done.stdout) if done.returncode == 0 else {"latest": -1}
 
     def log(self):
@@ -109,10 +110,10 @@ class Running(unittest.TestCase):
     def test_tools_tell_of_it_and_keep_its_secrets(self):
         self.start("--l1.endpoints=https://me:pass@l1.example/v3/0123456789abcdef0123")
         until("two blocks", lambda: self.status()["latest"] >= 2)
-        top = self.run_ok("top", *self.flags)
+        top = self.run_ok("top", self.ops)
         self.assertIn("VALIDATORS  1 of 1 online, stake 1, needed 1", top)
         self.assertNotIn("\033", top)
-        info = json.loads(self.run_ok("validator", "info", "--json", *self.flags))
+        info = json.loads(self.run_ok("validator", "info", "--json", self.ops))
         self.assertEqual((info["address"], info["running"], info["inSet"]), (ADDRESS, True, True))
         archive = self.folder / "b.tar"
         self.run_ok("debug", "bundle", "--out", archive, *self.flags,

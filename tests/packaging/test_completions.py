@@ -28,7 +28,7 @@ CASES = [
     ("tandem prover ", {"work", "fleet"}, {"serve"}),
     ("tandem prover fleet ", {"status", "serve"}, {"work"}),
     ("tandem testnet ", {"up", "run"}, {"gateway", "filler"}),
-    ("tandem testnet up --", {"--chains", "--l1.quorum"}, {"--behind"}),
+    ("tandem testnet up --", {"--chains", "--prover.devices"}, {"--behind", "--home"}),
     ("tandem testnet fault ", {"kill", "pause", "partition"}, {"up"}),
     ("tandem testnet fault kill n1 --", {"--at-failpoint"}, {"--faults"}),
     ("tandem start --home h --rpc.h", {"--rpc.http"}, {"--rpc.ws"}),

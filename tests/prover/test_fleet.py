@@ -30,7 +30,8 @@ class Fleet(unittest.TestCase):
         SERVER.sql("DROP SCHEMA IF EXISTS tandem_jobs CASCADE")
 
     def command(self, name, *words):
-        return [str(w) for w in (TANDEM, "prover", *words, "--home", self.path / name, "--elf", HELLO_ELF,
+        image = () if words[0] in ("fleet", "list", "retry") else ("--elf", HELLO_ELF)
+        return [str(w) for w in (TANDEM, "prover", *words, "--home", self.path / name, *image,
                                  "--prover.queue", self.queue)]
 
     def prover(self, *words, code=0):

@@ -11,6 +11,7 @@ from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT, scratch
 from tools.lib.ports import free_base
 from tools.lib.process import run
+from tools.lib.server import Server, response
 
 BINARY = sys.argv.pop()
 SOMEBODY = "0x" + "11" * 20
@@ -46,6 +47,22 @@ class Commands(unittest.TestCase):
                         text=flag + ": ")
         self.assertFalse(self.dir.exists())
 
+    def test_a_prover_needs_an_l1(self):
+        for flag, value in (("--prover", "cuda"), ("--prover-memory", 4), ("--queue", "postgresql://db/jobs"),
+                            ("--l1-key", "key"), ("--prover.retries", 1)):
+            # Past the check, the other flag would end it.
+            self.tandem(64, "up", "--l1", "off", "--data", "none", flag, value, text="needs an L1")
+
+    def test_a_network_keeps_its_stakes_epochs_and_gas_limit(self):
+        made = "-n", 2, "--l1", "off", "--base-port", 0, "--block-interval", 100, "--detach"
+        self.addCleanup(self.tandem, 0, "down")
+        self.tandem(0, "up", *made, "--stake", "2,1", "--epoch-length", 70)
+        self.tandem(0, "down")
+        for flag, value in ("--stake", "1,2"), ("--epoch-length", 71), ("--gas-limit", 60_000_000):
+            self.tandem(78, "up", *made, flag, value, text=f"another {flag}")
+        self.tandem(64, "up", *made, "--stake", "2,1", "--epoch-length", 70, "--gas-limit", 30_000_000,
+                    "--data", "none", text="--data")
+
     def test_no_network(self):
         self.tandem(0, "down", text="no network in " + str(self.dir))
         for words in (["ps"], ["status"], ["logs", "0"], ["report"], ["load", "--tps", "1"]):
@@ -64,6 +81,19 @@ class Commands(unittest.TestCase):
         (self.dir / "testnet.json").write_text(json.dumps({
             "version": 1, "validators": 4, "followers": 0, "basePort": free_base(), "intervalMs": 1000, "supervisor": none,
             "processes": [none] * 4} | members))
+
+    def test_a_report_compares_full_blocks(self):
+        block = {"hash": "0x" + "11" * 32, "timestamp": "0x1", "transactions": ["0x" + "22" * 32] * 16384}
+        results = {"eth_blockNumber": "0xf", "eth_getBlockByNumber": block}
+
+        def answer(call):
+            if isinstance(call, list):
+                return list(map(answer, call))
+            return response(call, {"result": results.get(call["method"], "0x0")})
+        base = free_base()
+        self.describe(validators=1, basePort=base, processes=[{"pid": 0, "start": 0}])
+        with Server(lambda request: request.reply(answer(request.call)), port=base):
+            self.tandem(0, "report", text="16 blocks compared")
 
     def test_a_network_keeps_its_l1(self):
         self.describe(l1="hardhat", l1Profile="glamsterdam")

@@ -66,3 +66,8 @@ def listening(rpc_port: int | None = None) -> dict[str, str]:
 
 def flags(options: dict[str, Any]) -> list[str]:
     return [f"--{name}={value}" for name, value in options.items()]
+
+
+def variables(options: dict[str, Any]) -> dict[str, Any]:
+    """Unlike flags, these may be given to a command that does not read them."""
+    return {"TANDEM_" + name.replace(".", "_").upper(): value for name, value in options.items()}

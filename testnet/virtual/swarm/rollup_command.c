@@ -143,6 +143,11 @@ static int read_modes(struct command *c)
     do
         code = add_mode(c, name);
     while (code == NODE_EXIT_OK && td_list_next(name, sizeof name, &rest, TD_LIST_WORDS));
+    bool uses_old = false;
+    for (uint32_t i = 0; i < c->swarm.mode_count; i++)
+        uses_old |= c->swarm.modes[i] == HUNT_OLD;
+    if (code == NODE_EXIT_OK && c->old != NULL && !uses_old)
+        code = FAIL(c, NODE_EXIT_USAGE, "--old is for the mode old, which --modes leaves out");
     return code == NODE_EXIT_OK && c->with != NULL ? keep_fitting_modes(c) : code;
 }
 
