@@ -146,21 +146,22 @@ static int report(struct report *r, const struct node_cli *cli, FILE *out, FILE 
     uint32_t first = UINT32_MAX;
     for (testnet_live_look(&r->live); any_is_starting(r); testnet_live_look(&r->live))
         nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
-    for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
-        if (!r->live.answers[i])
-            continue;
-        first = first == UINT32_MAX ? i : first;
-        least = r->live.heights[i] < least ? r->live.heights[i] : least;
-    }
-    if (first == UINT32_MAX)
-        return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
-                             "no node answers\nStart the network: tandem testnet up --dir %s",
-                             r->net.dir);
+    for (uint32_t i = 0; i < testnet_count(&r->net); i++)
+        if (r->live.answers[i] && r->live.heights[i] < least)
+            least = r->live.heights[i];
     r->count = (uint32_t)(least + 1u < BLOCKS_MAX ? least + 1u : BLOCKS_MAX);
     r->from = least + 1u - r->count;
     for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
         if (r->live.answers[i] && !read_blocks(r, i))
             r->live.answers[i] = false;
+        if (r->live.answers[i] && first == UINT32_MAX)
+            first = i;
+    }
+    if (first == UINT32_MAX)
+        return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
+                             "no node answers\nStart the network: tandem testnet up --dir %s",
+                             r->net.dir);
+    for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
         fprintf(out, "  n%-4" PRIu32 " ", i);
         if (r->live.answers[i])
             fprintf(out, "height %8" PRIu64 "  block %" PRIu64 " %.18s..\n", r->live.heights[i],

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""`tandem testnet` as far as no node has to run: mistakes, empty folders, a port in use, what `up` writes.
-Usage: test_commands.py TANDEM"""
+"""`tandem testnet` as far as no block has to be made: mistakes, empty folders, a port in use, what `up`
+writes.  Usage: test_commands.py TANDEM"""
 import json
 import os
 import socket
@@ -93,7 +93,9 @@ class Commands(unittest.TestCase):
         base = free_base()
         self.describe(validators=1, basePort=base, processes=[{"pid": 0, "start": 0}])
         with Server(lambda request: request.reply(answer(request.call)), port=base):
-            self.tandem(0, "report", text="16 blocks compared")
+            self.tandem(0, "report", text="262144 transactions")
+            block["transactions"] *= 2  # no answer can be read
+            self.tandem(69, "report", text="no node answers")
 
     def test_a_network_keeps_its_l1(self):
         self.describe(l1="hardhat", l1Profile="glamsterdam")
