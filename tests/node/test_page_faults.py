@@ -92,8 +92,15 @@ class Chain(Faults):
             until("the question is noted", lambda: "timeMs" in page.value(
                 "localStorage[Object.keys(localStorage).find(key => key.includes('asked'))] ?? ''"))
             self.portal(tab)
+            page.press("send", "Look into your wallet first", "1")
             page.answer(**question)
             page.awaits(".item", row)
+            until("the notice has gone", lambda: not page.read("#question"))
+        page.declines = True
+        page.press("send", "You declined", "1")
+        page.declines = False
+        until("a declined question is forgotten", lambda: page.value(
+            "localStorage[Object.keys(localStorage).find(key => key.includes('asked'))]") == "[]")
         page.value("localStorage.clear()")
         self.portal()
         page.click("#find")

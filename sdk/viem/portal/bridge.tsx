@@ -11,6 +11,7 @@ import { Button, Consent, Facts, Field, Notice, Outcome, useAssetFields, userOf,
 import type { Session } from "./settings.js";
 import { useSpeed } from "./speed.js";
 import { formatAmount, formatEstimate, readAddress, readAmount } from "./text.js";
+import { useOpenQuestion } from "./unanswered.js";
 
 export const VERBS = { deposit: "Deposit", withdrawal: "Withdraw", transfer: "Transfer" };
 
@@ -45,6 +46,7 @@ type Props = {
 export function BridgeForm({ type, preset, session, history, mode }: Props): JSX.Element {
   const { client, others, site, user } = session,
     task = useTask(),
+    question = useOpenQuestion(session, type),
     asset = useAssetFields(session, "l1", preset),
     token = asset.token.value;
   const [recipient, setRecipient] = useState(""),
@@ -91,6 +93,7 @@ export function BridgeForm({ type, preset, session, history, mode }: Props): JSX
 
   async function submit(): Promise<string> {
     userOf(session);
+    if (question.isOpen) throw new Error("Look into your wallet first, as the notice above says.");
     const token = await asset.read(),
       to = recipient.trim() ? readAddress(recipient, "recipient") : undefined;
     const parameters = {
@@ -98,18 +101,19 @@ export function BridgeForm({ type, preset, session, history, mode }: Props): JSX
       amount: readAmount(asset.amount, token),
       to,
       trustRecipient: doubted?.isTrusted,
-      onStep: history.recorder(type, task.onStep, { to }),
     };
     if (entered?.error && !accepted) throw new Error(`${entered.error} Nothing was sent.`);
     if (entered && !accepted) throw new Error("Accept the risks above first.");
     if (entered && !consent?.waits) await checkStandstill(destination ?? client);
     const fast = await speed.confirm(token, parameters.amount);
     try {
-      await (destination
-        ? client.transferToChain({ ...parameters, destination, fast })
-        : type === "deposit"
-          ? client.deposit(parameters)
-          : client.withdraw({ ...parameters, fast }));
+      await history.recording(type, task.onStep, { to }, (onStep) =>
+        destination
+          ? client.transferToChain({ ...parameters, onStep, destination, fast })
+          : type === "deposit"
+            ? client.deposit({ ...parameters, onStep })
+            : client.withdraw({ ...parameters, onStep, fast }),
+      );
     } catch (error) {
       if (error instanceof RiskError && error.option === "trustRecipient")
         setDoubt({ payee, unless: error.unless, isTrusted: false });
@@ -216,6 +220,15 @@ export function BridgeForm({ type, preset, session, history, mode }: Props): JSX
           set={(isTrusted) => setDoubt({ ...doubted, isTrusted })}
           text={`Pay this contract all the same: I know that ${doubted.unless}.`}
         />
+      )}
+      {question.isOpen && (
+        <p class="notice" id="question">
+          Your wallet was asked for a {type}, which {from.chain.name} does not show yet. Confirm or decline it there, or
+          you may send it twice.{" "}
+          <button type="button" class="link" onClick={question.dismiss}>
+            My wallet no longer has it
+          </button>
+        </p>
       )}
       <button id="send" class="primary" aria-disabled={task.state === "busy"}>
         {VERBS[type]} to {target.chain.name}

@@ -4,6 +4,7 @@ import type { MessageId, RequestId, Step, StepName } from "@tandem/viem";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Address } from "viem";
 import type { Session } from "./settings.js";
+import { isDeclined } from "./text.js";
 import { noteQuestion } from "./unanswered.js";
 
 /** `chain` is a transfer's source. `timeMs` says when it was sent, and is missing in what release 0.4 stored. */
@@ -16,12 +17,13 @@ export type History = {
   /** An item without a time counts as the newest. A listed one gains only a time that it lacks, and gives false. */
   add: (item: Item) => boolean;
   remove: (item: Item) => void;
-  /** An `onStep` that adds the transaction as soon as it is sent, so that closing the page loses nothing. */
-  recorder: (
+  /** Gives `send` an `onStep` that adds the transaction once it is sent, so that closing the page loses nothing. */
+  recording: (
     type: Item["type"],
     next: (step: Step) => void,
     about: { to?: Address; stepName?: StepName },
-  ) => (step: Step) => void;
+    send: (onStep: (step: Step) => void) => Promise<unknown>,
+  ) => Promise<void>;
 };
 
 export const keyOf = ({ type, chain, id }: Item): string =>
@@ -69,9 +71,9 @@ export function useHistory(session: Session): History {
     items: memory.items,
     add,
     remove,
-    recorder(type, next, { to, stepName = type }) {
+    async recording(type, next, { to, stepName = type }, send) {
       let last: Item | undefined, forget: (() => void) | undefined;
-      return (step) => {
+      await send((step) => {
         next(step);
         if (step.name !== stepName) return;
         forget?.();
@@ -79,7 +81,10 @@ export function useHistory(session: Session): History {
         if (!step.hash) return;
         if (last) remove(last);
         if (!step.cancelled) add((last = { type, chain: chain.id, id: { hash: step.hash } }));
-      };
+      }).catch((error: unknown) => {
+        if (isDeclined(error)) forget?.();
+        throw error;
+      });
     },
   };
 }

@@ -79,7 +79,9 @@ export function MirrorForm({ session, history, mode }: Props): JSX.Element {
   async function exportIt(token: Address): Promise<string> {
     userOf(session);
     if (!mode.value?.standstill) await checkStandstill(client);
-    await client.exportToken({ token, onStep: history.recorder("deposit", task.onStep, { stepName: "export" }) });
+    await history.recording("deposit", task.onStep, { stepName: "export" }, (onStep) =>
+      client.exportToken({ token, onStep }),
+    );
     return "Exported. Follow it under Activity.";
   }
   async function convert({ token, metadata }: NonNullable<typeof found>, wraps: boolean): Promise<string> {

@@ -1,6 +1,7 @@
 // A wallet goes on asking after the page is reloaded or closed, and then tells nobody the hash. So each question is
 // noted in the browser's storage, and a later page looks on the chain for what came of it.
 import type { MessageId } from "@tandem/viem";
+import { useState } from "preact/hooks";
 import { type Address, isAddressEqual } from "viem";
 import type { History, Item } from "./history.js";
 import { useLoaded } from "./hooks.js";
@@ -24,7 +25,23 @@ const questionsOf = (session: Session, change?: (questions: Question[]) => Quest
 const forget = (session: Session, timeMs: number) =>
   void questionsOf(session, (questions) => questions.filter((one) => one.timeMs !== timeMs));
 
-/** Returns what to call once the wallet has given the hash. */
+const earlierOf = (session: Session) => questionsOf(session).filter(({ timeMs }) => !ownTimes.has(timeMs));
+
+/** Whether an earlier page has asked for that, and the chain shows nothing of it. A user would send it again. */
+export function useOpenQuestion(session: Session, type: Item["type"]): { isOpen: boolean; dismiss: () => void } {
+  const [, redraw] = useState({}),
+    open = () => earlierOf(session).filter((question) => question.type === type);
+  useLoaded(async () => open().length, [session.client]);
+  return {
+    isOpen: open().length > 0,
+    dismiss() {
+      for (const { timeMs } of open()) forget(session, timeMs);
+      redraw({});
+    },
+  };
+}
+
+/** Returns what to call once the wallet has given the hash, or has declined. */
 export function noteQuestion(session: Session, type: Item["type"], to = session.user!.address): () => void {
   const { client } = session,
     timeMs = Date.now();
@@ -60,7 +77,7 @@ async function answersTo({ client, user }: Session, { type, to, block, batch }: 
 /** Adds to the history what came of the questions of earlier pages. */
 export function useUnanswered(session: Session, history: History): void {
   useLoaded(async () => {
-    for (const question of questionsOf(session).filter(({ timeMs }) => !ownTimes.has(timeMs))) {
+    for (const question of earlierOf(session)) {
       const added = (await answersTo(session, question)).map(history.add);
       if (added.includes(true) || Date.now() > question.timeMs + PATIENCE_MS) forget(session, question.timeMs);
     }
