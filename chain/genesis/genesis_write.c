@@ -198,6 +198,11 @@ static void account(struct emit *e, const struct node_genesis_account *a)
     open(e, "{");
     key(e, "balance");
     quantity(e, &a->balance);
+    /* Most accounts of a large file have only a balance. */
+    if (a->nonce == 0 && a->code.len == 0 && a->slot_count == 0) {
+        close(e, ",\"nonce\":0,\"code\":\"0x\",\"storage\":{}}");
+        return;
+    }
     number(e, "nonce", a->nonce);
     key(e, "code");
     hex(e, a->code.ptr, a->code.len);

@@ -121,8 +121,12 @@ uint32_t node_read_key(struct node_reader *r, char path[NODE_PATH_TEXT_BYTES], c
     uint32_t i = 0;
     while (i < count && strcmp(r->scan.key, names[i]) != 0)
         i++;
-    snprintf(path, NODE_PATH_TEXT_BYTES, "%.60s%s%.60s", prefix, prefix[0] == '\0' ? "" : ".",
-             r->scan.key);
+    /* Not by snprintf, since this runs for each account. */
+    path[0] = '\0';
+    strncat(path, prefix, 60);
+    if (path[0] != '\0')
+        strncat(path, ".", 2);
+    strncat(path, r->scan.key, 60);
     if (i < count && (*seen >> i & 1u) == 0) {
         *seen |= 1u << i;
         return i;

@@ -192,12 +192,11 @@ static void read_fields(struct node_reader *r, const char *prefix, struct node_g
 
 static void read_account(struct node_reader *r)
 {
-    char prefix[64], address[64];
+    char prefix[64] = "alloc.", address[64] = "0x";
     struct node_genesis_account a = {.nonce = 0};
     const uint64_t before = r->report->count[NODE_FINDING_INVALID];
-    snprintf(prefix, sizeof prefix, "alloc.%.50s", r->scan.key);
-    snprintf(address, sizeof address, "%s%.50s", strncmp(r->scan.key, "0x", 2) == 0 ? "" : "0x",
-             r->scan.key);
+    strncat(prefix, r->scan.key, 50);
+    strncat(address, r->scan.key + (strncmp(r->scan.key, "0x", 2) == 0 ? 2 : 0), 50);
     const bool named = node_check_address(r->report, prefix, address, &a.addr);
     if (node_read_kind(r, prefix, NODE_TOKEN_OBJECT))
         read_fields(r, prefix, &a);
@@ -228,6 +227,15 @@ static int by_addr(const void *a, const void *b)
     return td_addr_cmp(&x->addr, &y->addr);
 }
 
+/* As in every file that Tandem has written.  Sorting would be an eighth of the reading. */
+static bool is_ascending(const struct node_genesis *g)
+{
+    for (uint32_t i = 1; i < g->account_count; i++)
+        if (by_addr(&g->accounts[i - 1u], &g->accounts[i]) >= 0)
+            return false;
+    return true;
+}
+
 void node_read_alloc(struct node_reader *r)
 {
     struct node_genesis *g = r->g;
@@ -236,6 +244,8 @@ void node_read_alloc(struct node_reader *r)
         return;
     for (bool first = true; node_scan_member(&r->scan, &first);)
         read_account(r);
+    if (is_ascending(g))
+        return;
     qsort(g->accounts, g->account_count, sizeof *g->accounts, by_addr);
     for (uint32_t i = 1; i < g->account_count; i++) {
         if (!td_addr_eq(&g->accounts[i - 1u].addr, &g->accounts[i].addr))

@@ -136,10 +136,24 @@ static void append_unit(char *out, size_t cap, size_t *len, int unit)
     append(out, cap, len, unit >= 0x80 ? 0x80 | (unit & 0x3f) : unit);
 }
 
+/* Copies the characters that stand for themselves, as far as the buffer and `room` go.  Nearly all
+ * of a large file is such text. */
+static size_t take_plain(struct node_scan *s, char *out, size_t room)
+{
+    const uint8_t *at = s->at, *end = (size_t)(s->end - at) < room ? s->end : at + room;
+    while (at < end && *at >= 0x20 && *at != '"' && *at != '\\')
+        at++;
+    const size_t len = (size_t)(at - s->at);
+    memcpy(out, s->at, len);
+    s->at = at;
+    s->column += len;
+    return len;
+}
+
 static void string(struct node_scan *s, char *out, size_t cap)
 {
-    size_t len = 0;
     take(s);
+    size_t len = take_plain(s, out, cap - 1u);
     for (int c = take(s); c != '"' && s->err == TD_OK; c = take(s)) {
         int unit;
         if (c < 0x20)

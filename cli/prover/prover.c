@@ -1,5 +1,6 @@
 #define _POSIX_C_SOURCE 200809L
 #include "cli/prover/prover.h"
+#include "chain/genesis/commitment.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -391,14 +392,15 @@ static int inspect(struct prover_command *c)
  * exit code: it fails if L1 does not tell. */
 static int choose_guest(struct prover_command *c)
 {
-    char path[NODE_PATH_BYTES], text[160];
+    char path[NODE_PATH_BYTES], cache[NODE_PATH_BYTES], text[160];
     struct node_genesis genesis;
     struct node_genesis_error why;
     struct node_l1_at at;
     uint64_t version;
     int code = NODE_EXIT_OK;
     node_cli_home_path(path, &c->cli, "genesis.json");
-    if (node_genesis_load(&genesis, path, &why) != TD_OK)
+    node_cli_home_path(cache, &c->cli, NODE_COMMITMENT_FILE);
+    if (node_genesis_load_cached(&genesis, path, cache, &why) != TD_OK)
         return code;
     const struct td_addr chain = genesis.contract;
     node_genesis_free(&genesis);

@@ -3,6 +3,7 @@
 
 #include "base/core/hex.h"
 #include "base/host/mem.h"
+#include "chain/genesis/commitment.h"
 #include "chain/genesis/genesis.h"
 #include "cli/prover/subcommands.h"
 #include "common/exit_codes.h"
@@ -14,12 +15,13 @@
 
 static int need_setup(struct prover_command *c)
 {
-    char path[NODE_PATH_BYTES], text[NODE_SETUP_TEXT_BYTES];
+    char path[NODE_PATH_BYTES], cache[NODE_PATH_BYTES], text[NODE_SETUP_TEXT_BYTES];
     struct node_genesis genesis;
     struct node_genesis_error why;
     bool development = false;
     node_cli_home_path(path, &c->cli, "genesis.json");
-    if (node_genesis_load(&genesis, path, &why) == TD_OK) {
+    node_cli_home_path(cache, &c->cli, NODE_COMMITMENT_FILE);
+    if (node_genesis_load_cached(&genesis, path, cache, &why) == TD_OK) {
         development = genesis.development;
         node_genesis_free(&genesis);
     }

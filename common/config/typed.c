@@ -26,12 +26,15 @@ static int unit_digits(const char *unit)
 
 static const char *parse_hex(struct td_wei *v, const char *digits)
 {
-    if (digits[0] == '\0' || digits[strspn(digits, DIGITS "abcdefABCDEF")] != '\0')
+    const size_t len = strspn(digits, DIGITS "abcdefABCDEF"), zeros = strspn(digits, "0");
+    if (len == 0 || digits[len] != '\0')
         return NO_AMOUNT;
-    for (const char *at = digits; *at != '\0'; at++) {
-        const int digit = *at <= '9' ? *at - '0' : (*at | 0x20) - 'a' + 10;
-        if (td_wei_mul_u64(v, v, 16, (uint64_t)digit) != TD_OK)
-            return TOO_LARGE;
+    if (len - zeros > 2 * sizeof v->limb)
+        return TOO_LARGE;
+    for (size_t place = 0; place < len - zeros; place++) {
+        const char c = digits[len - 1u - place];
+        const int digit = (c & 0xf) + 9 * (c >> 6); /* letters have bit 6, and count from 1 */
+        v->limb[place / 16u] |= (uint64_t)digit << place % 16u * 4u;
     }
     return NULL;
 }
