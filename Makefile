@@ -226,14 +226,14 @@ $(ROWS):
 	@$(RUNNER) --full $@
 
 # Also where CI is set, since these need the plain kernels.
-release-check campaigns devices dist-job gpu gpu-kit gpu-emulated gpu-forecast machine-code: export GPU_CODE = all
+release-check campaigns devices dist-job gpu gpu-kit gpu-emulated machine-code: export GPU_CODE = all
 
 # One simulated network: seven validators, ten minutes.
 sim: build
 	$(BUILD)/tandem sim --seed $(SEED) --nodes 7 --minutes 10
 
 dist-job: deps-dist
-devices dist-job gpu gpu-check gpu-kit gpu-emulated gpu-forecast machine-code: CUDA = enabled
+devices dist-job gpu gpu-check gpu-kit gpu-emulated machine-code: CUDA = enabled
 gpu: gpu-kit ## test and measure a GPU (DEVICE=0) with `tandem prover check`; into build/gpu-report.txt
 	@rm -f $(BUILD)/gpu-report.txt
 	@$(BUILD)/kit/tandem-gpu-kit/bin/tandem prover check $(PARTS) --device $(DEVICE) --out $(BUILD)/gpu-report.txt $(ARGS)

@@ -44,10 +44,5 @@ bench-gas: deps build npm-dapps ## native units a gas of transfers, Uniswap swap
 throughput: programs npm-dapps ## transfers and swaps a second that the local network takes, with its L1
 	@python3 tests/testnet/throughput.py $(ARGS) $(BUILD)/tandem
 
-gpu-forecast: deps npm-dapps ## transfers a second on three GPUs, by a model; needs nvcc 12.8 or later (minutes)
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@ninja -C $(BUILD) -j $(JOBS) tandem tandem-guest.elf tests/prover/cuda/forecast/gpu_record
-	@python3 -m tests.prover.cuda.forecast.forecast $(BUILD) $(ARGS)
-
 bench-host: programs npm-dapps ## a GPU's host by stage, beside release 0.5; its proofs are made once (half an hour)
 	@old=$(or $(OLD),$$(tools/old_release.sh 0.5)); python3 -m tests.bench.host $(BUILD) --old "$$old" $(ARGS)

@@ -186,7 +186,7 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "concurrent proofs for each GPU; 0: its share of the cores, at most 16, and one for "
             "each 0.65 GiB beyond prover.mem_limit"),
     BYTES(PROVER_DEVICE_MEMORY, "prover", "device_memory", "0", 0, 64 * TIB,
-          "a worker's memory on its GPU; 0: 13/16 of prover.mem_limit, and up to four times that "
+          "a worker's memory on its GPU; 0: 13/16 of prover.mem_limit, and up to eight times that "
           "if a second worker still fits"),
     BYTES(PROVER_MEM_LIMIT, "prover", "mem_limit", "8589934592", 64 * MIB, 64 * TIB,
           "a worker's memory on the host; proofs need 3 GiB; `tandem "

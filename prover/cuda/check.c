@@ -9,10 +9,10 @@
 #include "prover/cuda/mirror.h"
 #include "prover/cuda/prove_internal.h"
 
-#define ARENA_BYTES ((size_t)64 << 20) /* address space */
-#define LOG_PACKED 11u                 /* the least height that the CPU packs to */
-#define LOG_TALL 18u                   /* the least at which a transform takes every path */
-#define FILLERS 128u                   /* constraints that get the program cut into chunks */
+#define ARENA_BYTES ((size_t)64 << 20)    /* address space */
+#define LOG_PACKED 11u                    /* the least height that the CPU packs to */
+#define LOG_TALL (GPU_NTT_MIDDLE_LOG + 1) /* the least at which a transform has the high pass */
+#define FILLERS 128u                      /* constraints that get the program cut into chunks */
 #define CELLS (2u << LOG_TALL)
 
 /* Two tables of random cells.  No constraint holds there, so that each shows in the proof. */
@@ -96,41 +96,39 @@ static bool same_proofs(struct gpu *g, struct sample *s)
  * the cells' top bits, so that lanes of a warp collide. */
 static void launch_the_rest(struct gpu *g, const struct sample *s)
 {
-    static const struct gpu_op SAYS[] = {{.to = 1, .b = 1},
-                                         {GPU_OP_YIELD, 0, GPU_IMMEDIATE | 1, 1},
-                                         {GPU_OP_YIELD, 0, GPU_COLUMN, 1}};
+    static const struct gpu_term SAYS[] = {{.operand = 1, .tuple_terms = 1},
+                                           {.operand = GPU_COLUMN, .weight = {{1}}}};
     const struct gpu_matrix column = {g->port.arena, 1, LOG_TALL, 1};
     const uint64_t twiddles = column.at + gpu_bytes(1, LOG_TALL),
-                   ops = column.at + gpu_bytes(CELLS, 0);
+                   terms = column.at + gpu_bytes(CELLS, 0);
     const struct gpu_lookups lookups = {
-        .table = {.ops = ops,
-                  .main = column.at,
-                  .log_rows = LOG_TALL,
-                  .interactions = 1,
-                  .block_rows = GPU_AIR_THREADS},
-        .count = 8 * GPU_AIR_THREADS - 5,
-        .buses = {{.column = ops + sizeof SAYS, .rows = 7, .weights = {1}, .shift = 28}}};
+        .table = {.main = column.at, .log_rows = LOG_TALL},
+        .forms = {.terms = terms, .count = 1, .each = 2},
+        .count = 8 * GPU_BUS_THREADS - 5,
+        .buses = {{.column = terms + sizeof SAYS, .rows = 7, .shift = 28}}};
+    const struct gpu_matrix middle = {column.at, 1, GPU_NTT_MIDDLE_LOG, 1};
 
-    gpu_upload(g, column.at, s->cells, gpu_bytes(CELLS, 0));
-    gpu_upload(g, ops, SAYS, sizeof SAYS);
-    gpu_evaluate(g, column, column.at, twiddles, 0);
-    gpu_interpolate(g, column, twiddles, false);
-    GPU_RUN(g, GPU_LOOKUPS, lookups, .threads = lookups.count,
-            .shared_words = AIR_SELECTOR_COUNT * GPU_AIR_THREADS);
-    gpu_expand_hashes(g, (struct gpu_matrix){column.at, HASH_COLUMNS, PRV_LOG_ROWS_MIN, 1});
+    gpu_upload(&g->lane, column.at, s->cells, gpu_bytes(CELLS, 0));
+    gpu_upload(&g->lane, terms, SAYS, sizeof SAYS);
+    gpu_evaluate(&g->lane, column, column.at, twiddles, 0);
+    gpu_interpolate(&g->lane, column, twiddles);
+    gpu_evaluate(&g->lane, middle, column.at, twiddles, 0);
+    gpu_unpack(&g->lane, middle, column.at, twiddles, GPU_NTT_LOW_LOG);
+    GPU_RUN(&g->lane, GPU_LOOKUPS, lookups, .threads = lookups.count);
+    gpu_expand_hashes(&g->lane, (struct gpu_matrix){column.at, HASH_COLUMNS, PRV_LOG_ROWS_MIN, 1});
 }
 
 static enum td_error conclude(struct gpu_verdicts *v, const struct gpu *g, enum td_error err)
 {
     if (v->first[0] != '\0')
         return TD_E_IO;
-    if (g->failed || err != TD_OK)
+    if (g->lane.failed || err != TD_OK)
         (void)snprintf(v->first, sizeof v->first, "%s",
-                       g->failed ? g->text
+                       g->lane.failed ? g->text
                        : err == TD_E_IO
                            ? "a proof differs from the CPU's, but no kernel does by itself"
                            : td_error_text(err));
-    return g->failed ? TD_E_IO : err;
+    return g->lane.failed ? TD_E_IO : err;
 }
 
 enum td_error gpu_check(struct gpu *g, struct gpu_verdicts *verdicts, bool each_launch)
@@ -144,7 +142,7 @@ enum td_error gpu_check(struct gpu *g, struct gpu_verdicts *verdicts, bool each_
     if (err == TD_OK) {
         if (!each_launch && !same_proofs(&m.front, &s))
             err = TD_E_IO;
-        m.front.failed = g->failed; /* a wrong nonce stops only the front */
+        m.front.lane.failed = g->lane.failed; /* a wrong nonce stops only the front */
         gpu_mirror_compare(&m);
         if ((each_launch || err != TD_OK) && !same_proofs(&m.front, &s))
             err = TD_E_IO;
@@ -173,7 +171,7 @@ enum td_error gpu_check_log(struct gpu *g, struct gpu_verdicts *verdicts,
             log.tables[t].count = 1u << PRV_LOG_ROWS_MIN;
         const struct gpu_matrix cells = {g->port.arena + gpu_log_bytes(&first, t),
                                          machine->chips[t].main_count, PRV_LOG_ROWS_MIN, 1};
-        gpu_expand_table(&m.front, cells, &first, t, g->port.arena);
+        gpu_expand_table(&m.front.lane, cells, &first, t, g->port.arena);
     }
     gpu_mirror_close(&m);
     return conclude(verdicts, g, TD_OK);
@@ -184,7 +182,8 @@ static enum td_error check_or_close(struct gpu *g, struct gpu_verdicts *verdicts
     const enum td_error err = gpu_check(g, verdicts, false);
     if (err != TD_OK) {
         (void)snprintf(g->text, sizeof g->text,
-                       "self-check: %.140s; run `make gpu` and report its file", verdicts->first);
+                       "self-check: %.130s; report what `tandem prover check` writes",
+                       verdicts->first);
         gpu_close(g);
     }
     return err;

@@ -6,7 +6,7 @@
 
 #include "prover/cuda/gpu.h"
 
-#define GPU_CHECK_BYTES (UINT64_C(3) << 20) /* of the arena */
+#define GPU_CHECK_BYTES (UINT64_C(5) << 20) /* of the arena */
 
 /* Zero before the first check; each adds to it. */
 struct gpu_verdicts {

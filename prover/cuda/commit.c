@@ -1,5 +1,6 @@
 /* Trees, in the order of tree.cuh, and what queries take from them. */
 #include "prover/cuda/prove_internal.h"
+#include "prover/stark/answers.h"
 
 /* ---- to the host */
 
@@ -9,9 +10,9 @@ static bool gather(const struct gpu_proof *w, void *out, const uint64_t *list, s
     a.out = w->plan.gathered;
     a.out_pitch = a.width;
     a.list = w->plan.list;
-    gpu_upload(w->g, a.list, list, a.count * sizeof *list);
-    GPU_RUN(w->g, GPU_GATHER, a, .threads = a.count * a.width);
-    return gpu_download(w->g, out, a.out, sizeof(uint32_t) * a.count * a.width);
+    gpu_upload(w->lane, a.list, list, a.count * sizeof *list);
+    GPU_RUN(w->lane, GPU_GATHER, a, .threads = a.count * a.width);
+    return gpu_download(w->lane, out, a.out, sizeof(uint32_t) * a.count * a.width);
 }
 
 /* Of a tree with 2^log leaves. */
@@ -63,9 +64,9 @@ static struct gpu_slice extend(const struct prv_prover *p, enum prv_tree tree, u
     }
     TD_ASSERT(m.width > 0);
     if (plan->kept[tree] == 0 || tree > PRV_MAIN) /* or gpu_extend_early has done it */
-        gpu_evaluate(w->g, m, plan->coefficients + gpu_bytes(c->offset[tree] + before, m.log_rows),
-                     w->plan.heights[m.log_rows].twiddles + gpu_bytes(first, m.log_rows),
-                     m.log_rows);
+        gpu_evaluate(
+            w->lane, m, plan->coefficients + gpu_bytes(c->offset[tree] + before, m.log_rows),
+            w->plan.heights[m.log_rows].twiddles + gpu_bytes(first, m.log_rows), m.log_rows);
     return (struct gpu_slice){m, before, c->width[tree] - before - m.width};
 }
 
@@ -79,7 +80,7 @@ void gpu_extend_early(const struct prv_prover *p, enum prv_tree tree, uint32_t c
                                  c->log_rows, 1u << p->set->log_blowup};
     TD_ASSERT(tree <= PRV_MAIN && first + count <= c->width[tree]);
     if (plan->kept[tree] != 0)
-        gpu_evaluate_slice(w->g, (struct gpu_slice){m, first, c->width[tree] - first - count},
+        gpu_evaluate_slice(w->lane, (struct gpu_slice){m, first, c->width[tree] - first - count},
                            plan->coefficients + gpu_bytes(c->offset[tree] + first, m.log_rows),
                            w->plan.heights[m.log_rows].twiddles, m.log_rows);
 }
@@ -96,7 +97,7 @@ static uint32_t skip_unused(const struct prv_prover *p, enum prv_tree tree, uint
     /* A further word forces the permutation, and does not touch the capacity. */
     prv_packed_sponge(&sponge, p->set->widths[tree], unused + 1);
     for (uint64_t i = 0; i < TD_P2_DIGEST; i++)
-        gpu_fill(w->g, out + gpu_bytes(i * pitch, 0), sponge.s[TD_P2_RATE + i].v,
+        gpu_fill(w->lane, out + gpu_bytes(i * pitch, 0), sponge.s[TD_P2_RATE + i].v,
                  gpu_bytes(1u << p->set->log_blowup, c->log_rows));
     return unused;
 }
@@ -117,7 +118,7 @@ static void hash_rows(const struct prv_prover *p, enum prv_tree tree, uint32_t c
         for (uint32_t done = 0; done < c->width[tree];) {
             struct gpu_slice slice = extend(p, tree, class, first, step, done);
             slice.before += unused;
-            gpu_hash_leaves(w->g, p->set->hash == PRV_HASH_KECCAK,
+            gpu_hash_leaves(w->lane, p->set->hash == PRV_HASH_KECCAK,
                             out + gpu_bytes(first, c->log_rows), pitch, slice, 0);
             done += slice.m.width;
         }
@@ -145,13 +146,12 @@ static void add_rows(const struct prv_prover *p, enum prv_tree tree, uint32_t lo
             hash_rows(p, tree, i, level, a.pitch);
         } else {
             hash_rows(p, tree, i, a.right, a.right_pitch);
-            gpu_hash_nodes(w->g, p->set->hash == PRV_HASH_KECCAK, a);
+            gpu_hash_nodes(w->lane, p->set->hash == PRV_HASH_KECCAK, a);
         }
     }
 }
 
-static bool climb(const struct prv_prover *p, uint32_t tree, uint32_t log_leaves,
-                  struct prv_digest *root)
+static void climb(const struct prv_prover *p, uint32_t tree, uint32_t log_leaves)
 {
     const struct gpu_proof *w = p->self;
     for (uint32_t log = log_leaves; log-- > 0;) {
@@ -162,10 +162,16 @@ static bool climb(const struct prv_prover *p, uint32_t tree, uint32_t log_leaves
                               .count = 1u << log,
                               .log_run = level_log_rows(p, log)};
         a.right = a.left + gpu_bytes(1, a.log_run);
-        gpu_hash_nodes(w->g, p->set->hash == PRV_HASH_KECCAK, a);
+        gpu_hash_nodes(w->lane, p->set->hash == PRV_HASH_KECCAK, a);
         if (tree < PRV_TREE_COUNT)
             add_rows(p, tree, log, log_leaves);
     }
+}
+
+static bool root_of(const struct prv_prover *p, uint32_t tree, uint32_t log_leaves,
+                    struct prv_digest *root)
+{
+    climb(p, tree, log_leaves);
     return gather_nodes(p, root, tree, log_leaves, &(uint64_t){1}, 1);
 }
 
@@ -178,7 +184,7 @@ bool gpu_commit(struct prv_prover *p, enum prv_tree tree, struct prv_digest *roo
     else if (!(tree == PRV_BUS ? gpu_fill_buses(p) : gpu_quotients(p)))
         return false;
     add_rows(p, tree, log, log);
-    return climb(p, tree, log, root);
+    return root_of(p, tree, log, root);
 }
 
 bool gpu_commit_word(struct prv_prover *p, uint32_t round, struct prv_digest *root)
@@ -189,11 +195,12 @@ bool gpu_commit_word(struct prv_prover *p, uint32_t round, struct prv_digest *ro
     struct gpu_matrix word = {w->plan.words[round], PRV_EXT_DEGREE, prv_round_log_rows(p, round),
                               1u << p->set->log_blowup};
 
-    gpu_evaluate(w->g, word, w->plan.folded[round], w->plan.twiddles,
+    gpu_evaluate(w->lane, word, w->plan.folded[round], w->plan.twiddles,
                  w->plan.committed.classes[0].log_rows);
-    gpu_hash_leaves(w->g, p->set->hash == PRV_HASH_KECCAK, w->plan.nodes[tree] + gpu_bytes(1, log),
-                    2u << log, (struct gpu_slice){.m = word}, log_arity);
-    return climb(p, tree, log, root);
+    gpu_hash_leaves(w->lane, p->set->hash == PRV_HASH_KECCAK,
+                    w->plan.nodes[tree] + gpu_bytes(1, log), 2u << log,
+                    (struct gpu_slice){.m = word}, log_arity);
+    return root_of(p, tree, log, root);
 }
 
 static struct gpu_matrix q_extension(const struct prv_prover *p)
@@ -211,10 +218,10 @@ bool gpu_commit_q(struct prv_prover *p, struct prv_digest *root)
 
     if (!gpu_make_q(p))
         return false;
-    gpu_evaluate(w->g, q, w->plan.q, w->plan.heights[q.log_rows].twiddles, q.log_rows);
-    gpu_hash_leaves(w->g, false, w->plan.nodes[PRV_TREE_Q] + gpu_bytes(1, log), 2u << log,
+    gpu_evaluate(w->lane, q, w->plan.q, w->plan.heights[q.log_rows].twiddles, q.log_rows);
+    gpu_hash_leaves(w->lane, false, w->plan.nodes[PRV_TREE_Q] + gpu_bytes(1, log), 2u << log,
                     (struct gpu_slice){.m = q}, 0);
-    return climb(p, PRV_TREE_Q, log, root);
+    return root_of(p, PRV_TREE_Q, log, root);
 }
 
 /* ---- answers */
@@ -250,7 +257,7 @@ bool gpu_rows_at(const struct prv_prover *p, enum prv_tree tree, uint32_t class,
                          zeros, spots, out);
     for (uint32_t k = 0; k < spots->count; k++)
         list[k] = prv_reverse(spots->at[k], log);
-    gpu_upload(w->g, w->plan.list, list, spots->count * sizeof *list);
+    gpu_upload(w->lane, w->plan.list, list, spots->count * sizeof *list);
     /* Spots ascend, so those of one coset lie together. */
     for (uint32_t k = 0; k < spots->count; k += a.count) {
         uint32_t coset = spots->at[k] >> log;
@@ -260,10 +267,10 @@ bool gpu_rows_at(const struct prv_prover *p, enum prv_tree tree, uint32_t class,
         for (uint32_t done = 0; done < width; done += a.width) {
             a.width = extend(p, tree, class, coset, 1, zeros + done).m.width;
             a.out = w->plan.gathered + gpu_bytes(k * width + done, 0);
-            GPU_RUN(w->g, GPU_GATHER, a, .threads = a.count * a.width);
+            GPU_RUN(w->lane, GPU_GATHER, a, .threads = a.count * a.width);
         }
     }
-    return gpu_download(w->g, out, w->plan.gathered, gpu_bytes(spots->count * width, 0));
+    return gpu_download(w->lane, out, w->plan.gathered, gpu_bytes(spots->count * width, 0));
 }
 
 bool gpu_packed_rows_at(const struct prv_prover *p, uint32_t tree, const struct prv_spots *spots,
@@ -296,7 +303,13 @@ bool gpu_paths_at(const struct prv_prover *p, uint32_t tree, const struct prv_sp
 {
     uint64_t list[GPU_LIST_MAX];
     uint32_t count = 0;
-    TD_ASSERT(tree != PRV_FIXED);
+    const struct gpu_proof *w = p->self;
+    if (w->plan.nodes[tree] == 0)
+        return prv_paths(out, &p->program->fixed, spots, p->job);
+    if (tree == PRV_FIXED) {
+        add_rows(p, tree, spots->log, spots->log);
+        climb(p, tree, spots->log);
+    }
     for (uint32_t k = 0; k < spots->count; k++) {
         for (uint32_t log = spots->log, at = spots->at[k]; log > 0; log--, at >>= 1)
             list[count++] = (1u << log) + place_of(at ^ 1, 1, level_log_rows(p, log));

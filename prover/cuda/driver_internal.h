@@ -6,16 +6,13 @@
 #include <stddef.h>
 
 struct CUctx_st;
-struct CUevent_st;
 struct CUfunc_st;
 struct CUmod_st;
 struct CUstream_st;
 
 #define GPU_CU_MAJOR 75u /* attributes: the compute capability */
 #define GPU_CU_MINOR 76u
-#define GPU_CU_L2_BYTES 38u
 #define GPU_CU_NON_BLOCKING 1u /* of a stream */
-#define GPU_CU_NO_TIMING 2u    /* of an event */
 #define GPU_CU_NO_MEMORY 2u    /* results */
 #define GPU_CU_STUB 34u
 #define GPU_CU_NO_DEVICE 100u
@@ -46,11 +43,6 @@ struct CUstream_st;
     X(StreamCreate, , (struct CUstream_st **, unsigned))                                           \
     X(StreamQuery, , (struct CUstream_st *))                                                       \
     X(StreamDestroy, _v2, (struct CUstream_st *))                                                  \
-    X(StreamWaitEvent, , (struct CUstream_st *, struct CUevent_st *, unsigned))                    \
-    X(EventCreate, , (struct CUevent_st **, unsigned))                                             \
-    X(EventDestroy, _v2, (struct CUevent_st *))                                                    \
-    X(EventRecord, , (struct CUevent_st *, struct CUstream_st *))                                  \
-    X(EventQuery, , (struct CUevent_st *))                                                         \
     X(MemcpyHtoDAsync, _v2, (unsigned long long, const void *, size_t, struct CUstream_st *))      \
     X(MemcpyDtoHAsync, _v2, (void *, unsigned long long, size_t, struct CUstream_st *))            \
     X(MemcpyDtoDAsync, _v2,                                                                        \

@@ -28,7 +28,7 @@ GPU_FN uint32_t kb_add(uint32_t a, uint32_t b)
 GPU_OPAQUE uint32_t KB_MINUS_P = 0u - TD_KB_P;
 
 /* The same.  ptxas gives half of a kb_add to the multiplier, even where that is the busier unit;
- * a sum of three stays with the adder.  The notes of `make gpu-forecast` show the balance. */
+ * a sum of three stays with the adder.  */
 GPU_FN uint32_t kb_add_on_adder(uint32_t a, uint32_t b)
 {
     return kb_lift(a + b + KB_MINUS_P);
@@ -169,16 +169,21 @@ GPU_FN struct gpu_ext ext_reduce(const struct ext_sum *sum)
     return x;
 }
 
-/* The sum of b_i (a X^i), with X^5 = 1 - X^2: 25 products, five reductions. */
-GPU_FN struct gpu_ext ext_mul(struct gpu_ext a, struct gpu_ext b)
+/* Adds the sum of b_i (a X^i), with X^5 = 1 - X^2: 25 products. */
+GPU_FN void ext_accumulate_product(struct ext_sum *sum, struct gpu_ext a, struct gpu_ext b)
 {
-    struct ext_sum sum = {{0}};
     GPU_UNROLLED
     for (uint32_t i = 0; i < 5; i++) {
         struct gpu_ext times_x = {{a.c[4], a.c[0], kb_sub(a.c[1], a.c[4]), a.c[2], a.c[3]}};
-        ext_accumulate(&sum, a, b.c[i]);
+        ext_accumulate(sum, a, b.c[i]);
         a = times_x;
     }
+}
+
+GPU_FN struct gpu_ext ext_mul(struct gpu_ext a, struct gpu_ext b)
+{
+    struct ext_sum sum = {{0}};
+    ext_accumulate_product(&sum, a, b);
     return ext_reduce(&sum);
 }
 

@@ -10,7 +10,7 @@
 
 void gpu_values_clear(const struct gpu_proof *w, uint32_t count)
 {
-    gpu_fill(w->g, w->plan.dots, 0, count * SUM_BYTES);
+    gpu_fill(w->lane, w->plan.dots, 0, count * SUM_BYTES);
 }
 
 void gpu_values_point(const struct gpu_proof *w, uint32_t point, uint32_t log_rows,
@@ -20,7 +20,7 @@ void gpu_values_point(const struct gpu_proof *w, uint32_t point, uint32_t log_ro
         .out = w->plan.scratch + point * gpu_bytes(PRV_EXT_DEGREE, log_rows), .log_rows = log_rows};
     for (uint32_t i = log_rows; i-- > 0; x = prv_ext_mul(x, x))
         powers.factors[i] = gpu_ext_of(x);
-    GPU_RUN(w->g, GPU_POWERS, powers, .threads = 1u << log_rows,
+    GPU_RUN(w->lane, GPU_POWERS, powers, .threads = 1u << log_rows,
             .traffic_bytes = gpu_bytes(PRV_EXT_DEGREE, log_rows));
 }
 
@@ -36,7 +36,7 @@ void gpu_values_add(const struct gpu_proof *w, const uint32_t *first, uint32_t p
         m.log_rows,
         points - 1};
     GPU_RUN(
-        w->g, GPU_DOT, dot, .blocks = (m.width + GPU_DOT_COLUMNS - 1) / GPU_DOT_COLUMNS * points,
+        w->lane, GPU_DOT, dot, .blocks = (m.width + GPU_DOT_COLUMNS - 1) / GPU_DOT_COLUMNS * points,
         .y = ((1u << m.log_rows) + GPU_DOT_ROWS - 1) / GPU_DOT_ROWS, .shared_words = GPU_DOT_SHARED,
         .traffic_bytes = gpu_bytes(m.width + points * PRV_EXT_DEGREE, m.log_rows));
 }
@@ -45,7 +45,7 @@ bool gpu_values_fetch(const struct prv_prover *p, struct prv_ext *out, uint32_t 
 {
     const struct gpu_proof *w = p->self;
     uint64_t(*sums)[PRV_EXT_DEGREE] = prv_room(p->job, count, sizeof *sums);
-    if (sums == NULL || !gpu_download(w->g, sums, w->plan.dots, count * sizeof *sums))
+    if (sums == NULL || !gpu_download(w->lane, sums, w->plan.dots, count * sizeof *sums))
         return false;
     for (uint32_t k = 0; k < count; k++) {
         for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
@@ -120,14 +120,14 @@ void gpu_divide(const struct gpu_proof *w, uint64_t out, struct gpu_mix mix, uin
                             .log_rows = mixed.log_rows,
                             .log_k = log_k,
                             .points = {gpu_ext_of(points[0]), gpu_ext_of(points[1])},
-                            .frobenius = w->g->frobenius};
+                            .frobenius = w->lane->device->frobenius};
 
     mix.out = mixed.at;
-    gpu_upload(w->g, mix.weights, weights, 2 * sizeof *weights * (mix.width + (1u << log_k)));
-    GPU_RUN(w->g, GPU_MIX, mix, .threads = 1u << log,
+    gpu_upload(w->lane, mix.weights, weights, 2 * sizeof *weights * (mix.width + (1u << log_k)));
+    GPU_RUN(w->lane, GPU_MIX, mix, .threads = (1u << log) / GPU_MIX_ROWS,
             .traffic_bytes = gpu_bytes(mix.width + 2 * PRV_EXT_DEGREE, log));
-    gpu_evaluate(w->g, mixed, mixed.at, deep.twiddles, 0);
-    GPU_RUN(w->g, GPU_DEEP, deep, .threads = 1u << log,
+    gpu_evaluate(w->lane, mixed, mixed.at, deep.twiddles, 0);
+    GPU_RUN(w->lane, GPU_DEEP, deep, .threads = 1u << log,
             .traffic_bytes = 3 * gpu_bytes(PRV_EXT_DEGREE, log));
 }
 
@@ -163,7 +163,8 @@ static bool deep_quotient(const struct prv_prover *p, uint32_t class, uint64_t o
     struct gpu_mix mix = {.columns = plan->coefficients,
                           .weights = plan->weights,
                           .width = w->plan.committed.classes[class].columns,
-                          .log_rows = log};
+                          .log_rows = log,
+                          .points = p->set->widths != NULL ? 1 : 2};
     struct gpu_ext *weights = TD_ARENA_NEW(p->job->arena, struct gpu_ext, 2 * (mix.width + 1));
     struct prv_ext points[2];
 
@@ -174,7 +175,7 @@ static bool deep_quotient(const struct prv_prover *p, uint32_t class, uint64_t o
     else if (!weigh(weights, points, p, class))
         return false;
     gpu_divide(w, out, mix, 0, weights, points);
-    gpu_interpolate(w->g, (struct gpu_matrix){out, PRV_EXT_DEGREE, log, 1}, w->plan.inverse, false);
+    gpu_interpolate(w->lane, (struct gpu_matrix){out, PRV_EXT_DEGREE, log, 1}, w->plan.inverse);
     return true;
 }
 
@@ -198,7 +199,7 @@ bool gpu_fri_fold(struct prv_prover *p, uint32_t round, struct prv_ext beta)
                          .beta = gpu_ext_of(beta)};
     if (r->joins >= 0 && !deep_quotient(p, (uint32_t)r->joins, a.joining))
         return false;
-    GPU_RUN(w->g, GPU_FOLD, a, .threads = 1u << a.log_rows,
+    GPU_RUN(w->lane, GPU_FOLD, a, .threads = 1u << a.log_rows,
             .traffic_bytes =
                 gpu_bytes(PRV_EXT_DEGREE + (PRV_EXT_DEGREE << a.log_arity), a.log_rows));
     return true;
@@ -208,7 +209,7 @@ bool gpu_fri_last(const struct prv_prover *p, struct prv_ext *out)
 {
     const struct gpu_proof *w = p->self;
     uint32_t columns[PRV_EXT_DEGREE][1u << PRV_LOG_FINAL];
-    if (!gpu_download(w->g, columns, w->plan.folded[p->rounds.count], sizeof columns))
+    if (!gpu_download(w->lane, columns, w->plan.folded[p->rounds.count], sizeof columns))
         return false;
     for (uint32_t k = 0; k < 1u << PRV_LOG_FINAL; k++) {
         for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
@@ -225,7 +226,7 @@ bool gpu_find_nonce(const struct prv_prover *p, uint32_t bits, uint64_t *nonce)
     struct prv_transcript t = p->transcript;
     struct gpu_grind a = {.best = w->plan.nonce,
                           .bits = bits,
-                          .constants = w->g->constants[t.hash == PRV_HASH_KECCAK]};
+                          .constants = w->lane->device->constants[t.hash == PRV_HASH_KECCAK]};
     uint32_t best, log = bits < LOG_NONCES_MIN   ? LOG_NONCES_MIN
                          : bits < LOG_NONCES_MAX ? bits
                                                  : LOG_NONCES_MAX;
@@ -234,17 +235,17 @@ bool gpu_find_nonce(const struct prv_prover *p, uint32_t bits, uint64_t *nonce)
     for (uint32_t i = TD_P2_RATE; i < TD_P2_WIDTH; i++) /* its length grows by the nonce's */
         a.state[i] =
             td_kb_to_mont(td_kb_add(t.s[i], (struct td_kb){.v = i == TD_P2_RATE + 1 ? 2 : 0}));
-    gpu_fill(w->g, a.best, UINT32_MAX, sizeof best);
+    gpu_fill(w->lane, a.best, UINT32_MAX, sizeof best);
     for (; a.first_nonce >> (bits + LOG_PATIENCE) == 0; a.first_nonce += 1u << log) {
-        GPU_RUN(w->g, t.hash == PRV_HASH_KECCAK ? GPU_KECCAK_GRIND : GPU_P2_GRIND, a,
+        GPU_RUN(w->lane, t.hash == PRV_HASH_KECCAK ? GPU_KECCAK_GRIND : GPU_P2_GRIND, a,
                 .threads = 1u << log);
-        if (!gpu_download(w->g, &best, a.best, sizeof best))
+        if (!gpu_download(w->lane, &best, a.best, sizeof best))
             return false;
         if (best == UINT32_MAX)
             continue;
         *nonce = a.first_nonce + best;
         return prv_transcript_work(&t, *nonce, bits) ||
-               gpu_fail(w->g, "its proof of work is wrong");
+               gpu_fail(w->lane, "its proof of work is wrong");
     }
-    return gpu_fail(w->g, "it finds no proof of work");
+    return gpu_fail(w->lane, "it finds no proof of work");
 }

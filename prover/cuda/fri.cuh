@@ -47,21 +47,44 @@ GPU_FN void dot(const struct gpu_dot *a, struct gpu_thread t)
     }
 }
 
+/* Four columns at a time, so that enough loads are under way. */
 GPU_FN void mix(const struct gpu_mix *a, struct gpu_thread t)
 {
-    const struct gpu_ext *weights = GPU_AT(const struct gpu_ext, a->weights);
-    size_t rows = (size_t)1 << a->log_rows;
-    struct ext_sum here = {{0}}, next = {{0}};
-    if (t.index >= rows)
+    const size_t rows = (size_t)1 << a->log_rows, apart = rows / GPU_MIX_ROWS;
+    const uint32_t *columns = GPU_AT(const uint32_t, a->columns) + t.index;
+    struct ext_sum sums[2][GPU_MIX_ROWS] = {{{{0}}}};
+    if (t.index >= apart)
         return;
-    for (uint32_t c = 0; c < a->width; c++, weights += 2) {
-        uint32_t column = a->list == 0 ? c : GPU_AT(const uint32_t, a->list)[c];
-        uint32_t x = GPU_AT(const uint32_t, a->columns)[column * rows + t.index];
-        ext_accumulate(&here, weights[0], x);
-        ext_accumulate(&next, weights[1], x);
+    GPU_ROLLED
+    for (uint32_t first = 0; first < a->width; first += 4) {
+        uint32_t x[4][GPU_MIX_ROWS];
+        GPU_UNROLLED
+        for (uint32_t i = 0; i < 4; i++) {
+            const uint32_t c = gpu_min(first + i, a->width - 1);
+            const uint32_t column = a->list == 0 ? c : GPU_AT(const uint32_t, a->list)[c];
+            GPU_UNROLLED
+            for (uint32_t k = 0; k < GPU_MIX_ROWS; k++)
+                x[i][k] = columns[column * rows + k * apart];
+        }
+        GPU_UNROLLED
+        for (uint32_t i = 0; i < 4; i++) {
+            const struct gpu_ext *weights =
+                GPU_AT(const struct gpu_ext, a->weights) + 2 * (first + i);
+            GPU_UNROLLED
+            for (uint32_t point = 0; point < 2; point++) {
+                if (first + i >= a->width || point >= a->points)
+                    continue;
+                const struct gpu_ext weight = weights[point];
+                GPU_UNROLLED
+                for (uint32_t k = 0; k < GPU_MIX_ROWS; k++)
+                    ext_accumulate(&sums[point][k], weight, x[i][k]);
+            }
+        }
     }
-    ext_store(GPU_AT(uint32_t, a->out) + t.index, rows, ext_reduce(&here));
-    ext_store(GPU_AT(uint32_t, a->out) + 5 * rows + t.index, rows, ext_reduce(&next));
+    GPU_UNROLLED
+    for (uint32_t i = 0; i < 2 * GPU_MIX_ROWS; i++)
+        ext_store(GPU_AT(uint32_t, a->out) + 5 * rows * (i % 2) + i / 2 * apart + t.index, rows,
+                  ext_reduce(&sums[i % 2][i / 2]));
 }
 
 GPU_FN void deep(const struct gpu_deep *a, struct gpu_thread t)

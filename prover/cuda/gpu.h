@@ -8,9 +8,9 @@
  * 1. Nothing that comes from the device is trusted, and none of it reaches an assertion.
  * 2. After GPU_STRIKES_MAX proofs in a row that failed twice, the device is left alone.  The first
  *    such proof only makes it change to the plain kernels, if it has them.
- * 3. Any number of threads may be in gpu_prove.  They take turns on the device (turns.h), and each
- *    prepares and verifies while another has its turn.  All else but gpu_forget is for one thread.
- * 4. Who waits for a turn reports progress, and can be cancelled, as long as the device makes some.
+ * 3. Any number of threads may be in gpu_prove, and up to GPU_LANES of their proofs run side by
+ *    side (leases.h).  All else but gpu_forget is for one thread.
+ * 4. Who waits for a lane reports progress, and can be cancelled, as long as the device makes some.
  * 5. When gpu_prove returns, every upload has ended, unless the device is lost: then the trace's
  *    memory may be unmapped, but must not be written.
  */
@@ -19,8 +19,8 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "prover/cuda/leases.h"
 #include "prover/cuda/port.h"
-#include "prover/cuda/turns.h"
 #include "prover/machine/segment.h"
 
 #define GPU_STRIKES_MAX 3u
@@ -50,6 +50,19 @@ struct gpu_times {
     } kernels[GPU_KERNEL_COUNT];
 };
 
+/* One thread's commands to a lane of an open device. */
+struct gpu_lane {
+    const struct gpu *device;
+    uint32_t index;
+    bool failed;            /* its commands are dropped */
+    char *text;             /* [GPU_TEXT_BYTES]: why */
+    size_t staged_bytes;    /* of its pinned memory, which the device may still read */
+    uint64_t traffic_bytes; /* read and written by kernels, each array once a launch */
+    struct gpu_region in_place[GPU_PROOF_REGIONS];
+};
+
+/* It must not be moved.  Fields that are not atomic and have no lock change only while no proof has
+ * a lease. */
 struct gpu {
     struct gpu_port port;
     gpu_open_fn *open;
@@ -57,20 +70,14 @@ struct gpu {
     char why_plain[GPU_TEXT_BYTES]; /* empty until the fast kernels are given up */
     uint32_t ordinal;
     uint64_t arena_bytes_max;
-    bool failed;               /* commands are dropped until the port is opened anew */
     char text[GPU_TEXT_BYTES]; /* what went wrong last */
+    struct gpu_lane lane;      /* of who has the device alone; it has failed while that is closed */
     uint32_t patience_ms;
-    struct gpu_turns turns; /* guard all fields that are not atomic or have another lock */
+    struct gpu_leases leases;
     _Atomic uint32_t strikes;
     atomic_bool
         lost; /* it hangs, or does not open again: after most faults CUDA refuses the process */
-    uint64_t traffic_bytes; /* read and written by kernels, each array once a launch */
-    struct td_pool
-        *copiers;  /* while open, or NULL; a job's pool may be busy with a proof on the CPU */
-    uint32_t turn; /* the buffer of the next upload */
-    struct gpu_region in_place[GPU_PROOF_REGIONS]; /* of the proof that uploads */
-    /* Of the next three.  It is taken after the turn, and the port opens and closes only with both.
-     */
+    /* Of the next three.  The port opens and closes only with it. */
     pthread_mutex_t regions_lock;
     struct gpu_region regions[GPU_REGIONS_MAX]; /* while open */
     uint32_t region_count, closings;
@@ -78,7 +85,7 @@ struct gpu {
     union gpu_round_constants constants[2]; /* Poseidon2's, keccak's */
     struct gpu_frobenius frobenius;
     struct gpu_times *times; /* see gpu_time_kernels */
-    uint64_t launch_ns;      /* what such a time has beside the kernel's own */
+    uint64_t launch_ns;      /* until a kernel that does nothing has ended */
 };
 
 /* What is proven, as for prv_prove; borrowed and never changed. */
@@ -132,8 +139,8 @@ TD_MUST_CHECK enum td_error gpu_prove(struct gpu *g, struct td_bytes *proof,
                                       const struct prv_program *program,
                                       const struct gpu_trace *trace, const struct prv_job *job);
 
-/* Unregister whatever lies in this mapping, before it is unmapped.  From any thread; it waits for
- * the proof that has the device. */
+/* Unregister whatever lies in this mapping, before it is unmapped.  From any thread, while no
+ * proof uses the mapping. */
 void gpu_forget(struct gpu *g, const struct td_arena *mapping);
 
 /* One attempt, neither verified nor counted.  Errors of prv_prove; TD_E_LIMIT when the device is

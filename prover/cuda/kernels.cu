@@ -1,6 +1,7 @@
 /* The entry points of all kernels, td_NAME: for nvcc those of the fatbin; for a C compiler
  * functions that run one thread's phase. */
 #include "prover/cuda/air.cuh"
+#include "prover/cuda/bus.cuh"
 #include "prover/cuda/fri.cuh"
 #include "prover/cuda/keccak.cuh"
 #include "prover/cuda/ntt.cuh"
@@ -13,12 +14,12 @@
 
 #ifdef __CUDACC__
 /* Of a multiprocessor, at least: left to itself, ptxas spills registers to make room for more. */
-#define RESIDENT_THREADS 640
+#define RESIDENT_THREADS(name) (name == GPU_NTT_MIDDLE || name == GPU_INTT_MIDDLE ? 384 : 640)
 
 extern __shared__ uint32_t shared_words[];
 
 #define ENTRY(name, function, arguments, threads, phases)                                          \
-    extern "C" __global__ void __launch_bounds__(threads, RESIDENT_THREADS / threads)              \
+    extern "C" __global__ void __launch_bounds__(threads, RESIDENT_THREADS(name) / threads)        \
         td_##function(const __grid_constant__ struct arguments a)                                  \
     {                                                                                              \
         GPU_UNROLLED                                                                               \

@@ -16,6 +16,8 @@
     X(GPU_TWIDDLES, twiddles, gpu_twiddles, 256, 1)                                                \
     X(GPU_NTT_LOW, ntt_low, gpu_ntt, 256, 3)                                                       \
     X(GPU_NTT_HIGH, ntt_high, gpu_ntt, 256, 2)                                                     \
+    X(GPU_NTT_MIDDLE, ntt_middle, gpu_ntt, 128, 1)                                                 \
+    X(GPU_INTT_MIDDLE, intt_middle, gpu_ntt, 128, 1)                                               \
     X(GPU_INTT_HIGH, intt_high, gpu_ntt, 256, 2)                                                   \
     X(GPU_INTT_LOW, intt_low, gpu_ntt, 256, 3)                                                     \
     X(GPU_P2_LEAVES, p2_leaves, gpu_leaves, 128, 1)                                                \
@@ -27,11 +29,12 @@
     X(GPU_EXPAND, expand, gpu_expand, 128, 2)                                                      \
     X(GPU_EXPAND_CALLS, expand_calls, gpu_expand_calls, 128, 1)                                    \
     X(GPU_EXPAND_HASHES, expand_hashes, gpu_expand_hashes, 128, 1)                                 \
-    X(GPU_LOOKUPS, lookups, gpu_lookups, GPU_AIR_THREADS, 1)                                       \
-    X(GPU_FRACTIONS, fractions, gpu_fractions, GPU_AIR_THREADS, 1)                                 \
+    X(GPU_LOOKUPS, lookups, gpu_lookups, GPU_BUS_THREADS, 1)                                       \
+    X(GPU_FRACTIONS, fractions, gpu_fractions, GPU_BUS_THREADS, 1)                                 \
     X(GPU_SCAN, scan, gpu_scan, 256, 5)                                                            \
     X(GPU_RUNNING_SUM, running_sum, gpu_running_sum, 256, 1)                                       \
-    X(GPU_QUOTIENT, quotient, gpu_quotient, GPU_AIR_THREADS, 1)                                    \
+    X(GPU_CONSTRAINTS, constraints, gpu_constraints, GPU_CONSTRAINTS_ROWS / 4, 1)                  \
+    X(GPU_QUOTIENT, quotient, gpu_quotient, GPU_BUS_THREADS, 1)                                    \
     X(GPU_SPLIT, split, gpu_split, 256, 1)                                                         \
     X(GPU_POWERS, powers, gpu_powers, 256, 1)                                                      \
     X(GPU_DOT, dot, gpu_dot, 256, 2)                                                               \
@@ -67,9 +70,10 @@ struct gpu_twiddles {
     uint32_t shift, root; /* g; w of order rows * cosets */
 };
 
-#define GPU_NTT_LOW_LOG 12u  /* levels of the low pass; a block has as many words */
-#define GPU_NTT_HIGH_LOG 21u /* of both passes */
-#define GPU_NTT_STRIPS 256u  /* blocks of the high pass for 2^21 words */
+#define GPU_NTT_LOW_LOG 12u    /* levels of the low pass; a block has as many words */
+#define GPU_NTT_MIDDLE_LOG 18u /* of the low and the middle pass */
+#define GPU_NTT_HIGH_LOG 21u   /* of the low and the high pass */
+#define GPU_NTT_STRIPS 256u    /* blocks of the high pass for 2^21 words */
 #define GPU_NTT_LOW_SHARED (2u * 16 * 272)
 #define GPU_NTT_HIGH_SHARED (16u * 528)
 
@@ -78,7 +82,8 @@ struct gpu_ntt {
     uint64_t words;                             /* of all columns */
     uint64_t to_pitch, from_pitch, table_pitch; /* of cosets */
     uint32_t log_rows;
-    uint32_t scale; /* of the inverse's result */
+    uint32_t scale;    /* of the inverse's result */
+    uint32_t log_kept; /* 0, or the middle pass is the inverse's last, and leaves so many levels */
 };
 
 /* ---- poseidon2.cuh, keccak.cuh */
@@ -117,54 +122,105 @@ struct gpu_grind {
 
 /* ---- air.cuh; a grid's y is the chunk of a program (program.h) */
 
-#define GPU_AIR_THREADS 128u
+#define GPU_CONSTRAINTS_ROWS 256u /* of a block, at most */
+#define GPU_LOG_CHUNKS_MAX 5u
 
-/* An operand: GPU_IMMEDIATE + an element; a slot in shared memory, the selectors' first; or a
- * column. */
+/* An operand: GPU_IMMEDIATE + an element; a slot in shared memory, the selectors' first; the result
+ * of the operation before; or a column. */
 #define GPU_IMMEDIATE 0x80000000u
+#define GPU_PREVIOUS 0xFFFFu
 #define GPU_COLUMN 0x10000u
 #define GPU_COLUMN_FIXED 0x20000u
 #define GPU_COLUMN_NEXT 0x40000u
 
-enum gpu_code { GPU_OP_ADD, GPU_OP_SUB, GPU_OP_MUL, GPU_OP_YIELD };
+enum gpu_code { GPU_OP_ADD, GPU_OP_SUB, GPU_OP_MUL, GPU_OP_YIELD, GPU_OP_END };
 
-/* slot `to` = a op b; or yield a.  Where that is a multiplicity, `to` is the bus and b the tuple's
- * length.  A program begins with a header for each chunk: `to` is the index of its first operation,
- * and it has the items from a to b - 1. */
+/* a op b, also into slot `to` unless that is 0; or yield a as the next constraint.  A program
+ * begins with a header for each chunk: `to` is the index of its first operation, and `a` that of
+ * its first constraint. */
 struct __attribute__((aligned(16))) gpu_op {
     uint32_t code, to, a, b;
 };
 
 struct gpu_table {
-    uint64_t ops, fixed, main;
-    uint32_t log_rows, log_chunks, interactions;
-    uint32_t block_rows; /* threads of a block that have a row: as many as have room for slots */
+    uint64_t fixed, main;
+    uint32_t log_rows;
 };
 
-struct gpu_challenges {
-    struct gpu_ext base, powers[12]; /* a; -g, -g^2, .. */
+/* What the selectors on a coset follow from. */
+struct gpu_coset {
+    uint64_t twiddles;
+    uint32_t root, last_point; /* w, 1 / w */
+    uint32_t lagrange;         /* (x^rows - 1) / rows */
+    uint32_t has_selectors;    /* 0: nothing reads them */
+};
+
+/* Each chunk's constraints by their weights, as [5][chunks][rows]. */
+struct gpu_constraints {
+    struct gpu_table table;
+    struct gpu_coset coset;
+    uint64_t out, ops;
+    uint64_t alphas; /* the end of the weights, which are struct gpu_ext, the first one's last */
+    uint32_t log_chunks;
+    uint32_t block_rows; /* as many as have room for their slots */
+};
+
+/* ---- bus.cuh; a grid's y is the chunk of interactions (forms.h) */
+
+#define GPU_BUS_THREADS 128u
+
+/* A weight for a column or selector.  An interaction is a header, the terms of its multiplicity,
+ * and those of its tuple; the header has their constants in place of operand and weight. */
+struct __attribute__((aligned(16))) gpu_term {
+    uint32_t operand;
+    struct gpu_ext weight;
+    uint32_t multiplicity_terms, tuple_terms;
+};
+
+struct gpu_forms {
+    uint64_t terms;
+    uint32_t count, each; /* interactions in all, and an even number for a chunk */
+    uint32_t log_chunks;
+    uint32_t starts[1u << GPU_LOG_CHUNKS_MAX]; /* each chunk's first term */
 };
 
 /* Bus columns on the trace, but for the running sum; `sums` gets each chunk's sum of fractions, as
  * [5][chunks][rows]. */
 struct gpu_fractions {
     struct gpu_table table;
+    struct gpu_forms forms;
     uint64_t bus, scratch; /* of one width */
     uint64_t sums;
-    uint32_t first_block, log_strip; /* a launch has 2^log_strip rows, as the scratch does */
-    struct gpu_challenges challenges;
+    uint32_t first_row, log_strip; /* a launch has 2^log_strip rows, as the scratch does */
+    uint32_t one;                  /* as the cells have it, which may be plain */
     struct gpu_frobenius frobenius;
 };
 
-/* Each chunk's combined constraints over x^rows - 1 on one coset, as [5][chunks][rows]. */
+/* Each chunk's combined constraints of the buses, with its part of the chip's own, over x^rows - 1
+ * on one coset, as [5][chunks][rows]. */
 struct gpu_quotient {
     struct gpu_table table;
-    uint64_t out, bus, twiddles, alphas; /* 1, alpha, alpha^2, .. as struct gpu_ext */
-    uint32_t own_constraints, constraints;
-    uint32_t root, last_point; /* w, 1 / w */
-    uint32_t lagrange, factor; /* (x^rows - 1) / rows, 1 / (x^rows - 1) */
+    struct gpu_coset coset;
+    struct gpu_forms forms;
+    uint64_t out, bus, alphas; /* 1, alpha, alpha^2, .. as struct gpu_ext */
+    uint64_t own;              /* from struct gpu_constraints; it may be `out` without chunks */
+    uint32_t log_own_chunks;
+    uint32_t factor; /* 1 / (x^rows - 1) */
     struct gpu_ext share;
-    struct gpu_challenges challenges;
+};
+
+/* A tuple's weighted sum, shifted, is a row of `column`; no rows: nowhere. */
+struct gpu_counter {
+    uint64_t column;
+    uint32_t rows, shift;
+};
+
+/* Cells are plain.  A header has the bus as the second word of its weight. */
+struct gpu_lookups {
+    struct gpu_table table;
+    struct gpu_forms forms;
+    uint32_t count; /* of rows */
+    struct gpu_counter buses[32];
 };
 
 /* q0 and q1 in place of q0 + t q1 and q0 - t q1, `words` each. */
@@ -216,18 +272,6 @@ struct gpu_expand_hashes {
     union gpu_round_constants constants;
 };
 
-/* A tuple x on this bus counts in row (weights . x - base) >> shift of `column`; 0: nowhere. */
-struct gpu_counter {
-    uint64_t column;
-    uint32_t rows, weights[3], base, shift;
-};
-
-struct gpu_lookups {
-    struct gpu_table table;
-    uint32_t count; /* of rows */
-    struct gpu_counter buses[32];
-};
-
 /* ---- fri.cuh */
 
 /* out[k] = the product of factors[i] for the bits i of k */
@@ -247,11 +291,14 @@ struct gpu_dot {
     uint32_t width, log_rows, log_points;
 };
 
+#define GPU_MIX_ROWS 2u /* of a thread */
+
 /* Two weighted sums of all columns; weights[column][2], struct gpu_ext. */
 struct gpu_mix {
     uint64_t out, columns, weights;
     uint64_t list; /* of the columns' numbers, a word each; 0: the first `width` */
     uint32_t width, log_rows;
+    uint32_t points; /* 1: the second weights are zero */
 };
 
 /* out = the sum of both (mixed - value) / (x - point) on a coset; out may be mixed. */

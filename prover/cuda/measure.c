@@ -18,20 +18,21 @@ static void start(struct gpu *g, enum work work, uint32_t log_rows)
     to.at += bytes;
     switch (work) {
     case COPY:
-        gpu_submit(g, (struct gpu_command){
-                          .verb = GPU_COPY, .to = to.at, .from = from.at, .bytes = bytes});
+        gpu_submit(&g->lane, (struct gpu_command){
+                                 .verb = GPU_COPY, .to = to.at, .from = from.at, .bytes = bytes});
         break;
     case PRODUCTS:
     case SUMS:
-        GPU_RUN(g, work == SUMS ? GPU_SUMS : GPU_PRODUCTS, (struct gpu_products){to.at},
+        GPU_RUN(&g->lane, work == SUMS ? GPU_SUMS : GPU_PRODUCTS, (struct gpu_products){to.at},
                 .threads = 1u << log_rows);
         break;
     case NTT:
-        gpu_evaluate(g, to, from.at, to.at + bytes, 0);
+        gpu_evaluate(&g->lane, to, from.at, to.at + bytes, 0);
         break;
     case POSEIDON2:
     case KECCAK:
-        gpu_hash_leaves(g, work == KECCAK, to.at, 1u << log_rows, (struct gpu_slice){.m = from}, 0);
+        gpu_hash_leaves(&g->lane, work == KECCAK, to.at, 1u << log_rows,
+                        (struct gpu_slice){.m = from}, 0);
         break;
     }
 }
@@ -41,11 +42,11 @@ static double rows_per_second(struct gpu *g, enum work work, uint32_t log_rows)
 {
     struct td_clock clock = td_clock_system();
     start(g, work, log_rows);
-    for (uint64_t repeats = 1; gpu_finish(g); repeats *= 2) {
+    for (uint64_t repeats = 1; gpu_finish(&g->lane); repeats *= 2) {
         uint64_t begun_ns = td_clock_mono_ns(&clock);
         for (uint64_t i = 0; i < repeats; i++)
             start(g, work, log_rows);
-        bool good = gpu_finish(g);
+        bool good = gpu_finish(&g->lane);
         uint64_t ns = td_clock_mono_ns(&clock) - begun_ns;
         if (good && (ns >= TIMED_NS || repeats == REPEATS_MAX))
             return 1e9 * (double)(repeats << log_rows) / (double)ns;
@@ -64,8 +65,9 @@ enum td_error gpu_measure(struct gpu *g, struct gpu_rates *out)
     }
     /* As data too: constant words would draw less power, and run at a higher clock. */
     for (uint32_t i = 0; i < WIDTH; i++)
-        gpu_make_twiddles(g, g->port.arena + gpu_bytes(i, log), log, 0, 2 + i, false);
-    gpu_make_twiddles(g, g->port.arena + gpu_bytes(2 * WIDTH, log), log, 0, TD_KB_GENERATOR, false);
+        gpu_make_twiddles(&g->lane, g->port.arena + gpu_bytes(i, log), log, 0, 2 + i, false);
+    gpu_make_twiddles(&g->lane, g->port.arena + gpu_bytes(2 * WIDTH, log), log, 0, TD_KB_GENERATOR,
+                      false);
     out->log_rows = log;
     out->copy_bytes = 8 * WIDTH * rows_per_second(g, COPY, log);
     out->products = GPU_PRODUCTS_EACH * rows_per_second(g, PRODUCTS, log);
@@ -74,7 +76,7 @@ enum td_error gpu_measure(struct gpu *g, struct gpu_rates *out)
     out->ntt_bytes = (log > GPU_NTT_LOW_LOG ? 16 : 8) * out->ntt_elements;
     out->p2_permutations = 4 * rows_per_second(g, POSEIDON2, log);
     out->keccak_permutations = 2 * rows_per_second(g, KECCAK, log);
-    return g->failed ? TD_E_IO : TD_OK;
+    return g->lane.failed ? TD_E_IO : TD_OK;
 }
 
 static double roofline(const struct gpu_rates *r, double products, double sums, double bytes)

@@ -1,6 +1,7 @@
 # The host's part is always built; without nvcc it has no kernels, and says so.
-prover_cuda_src = files('attempt.c', 'check.c', 'columns.c', 'commit.c', 'device.c', 'driver.c', 'fri.c', 'gpu.c', 'host.c',
-  'measure.c', 'mirror.c', 'packed.c', 'plan.c', 'program.c', 'regions.c', 'trace.c', 'turns.c')
+prover_cuda_src = files('attempt.c', 'check.c', 'columns.c', 'commit.c', 'device.c', 'driver.c', 'forms.c', 'fri.c',
+  'gpu.c', 'host.c',
+  'leases.c', 'measure.c', 'mirror.c', 'packed.c', 'plan.c', 'program.c', 'regions.c', 'trace.c')
 prover_cuda_args = []
 if nvcc.found()
   # One PTX serves all architectures, later ones too.

@@ -21,11 +21,11 @@ static void compare(const struct gpu_mirror *m, const struct gpu_command *c)
 {
     struct gpu *g = m->device;
     if (!gpu_host_launch(c->kernel, c->grid, c->arguments, (uintptr_t)m->copy - g->port.arena))
-        gpu_fail(g, td_error_text(TD_E_NOMEM));
-    if (gpu_download(g, m->fetched, g->port.arena, GPU_CHECK_BYTES) &&
+        gpu_fail(&g->lane, td_error_text(TD_E_NOMEM));
+    if (gpu_download(&g->lane, m->fetched, g->port.arena, GPU_CHECK_BYTES) &&
         memcmp(m->fetched, m->copy, GPU_CHECK_BYTES) != 0) {
         blame(m, c->kernel, "differs from the CPU", "");
-        gpu_upload(g, g->port.arena, m->copy, GPU_CHECK_BYTES);
+        gpu_upload(&g->lane, g->port.arena, m->copy, GPU_CHECK_BYTES);
     }
 }
 
@@ -33,8 +33,8 @@ static void launch(const struct gpu_mirror *m, const struct gpu_command *c)
 {
     struct td_clock clock = td_clock_system();
     const uint64_t begun_ns = td_clock_mono_ns(&clock);
-    gpu_submit(m->device, *c);
-    const bool ended = gpu_finish(m->device);
+    gpu_submit(&m->device->lane, *c);
+    const bool ended = gpu_finish(&m->device->lane);
 
     m->verdicts->kernels[c->kernel].launches++;
     m->verdicts->kernels[c->kernel].time_ns += td_clock_mono_ns(&clock) - begun_ns;
@@ -61,27 +61,25 @@ static bool forward(const struct gpu_mirror *m, const struct gpu_command *c)
     switch (c->verb) {
     case GPU_UPLOAD:
         memcpy(copy_at(m, c->to, c->bytes), c->host, c->bytes);
-        gpu_upload(m->device, c->to, c->host, c->bytes);
+        gpu_upload(&m->device->lane, c->to, c->host, c->bytes);
         break;
     case GPU_DOWNLOAD:
-        return gpu_download(m->device, c->host, c->from, c->bytes);
+        return gpu_download(&m->device->lane, c->host, c->from, c->bytes);
     case GPU_COPY:
         memcpy(copy_at(m, c->to, c->bytes), copy_at(m, c->from, c->bytes), c->bytes);
-        gpu_submit(m->device, *c);
+        gpu_submit(&m->device->lane, *c);
         break;
     case GPU_FILL:
         fill(copy_at(m, c->to, c->bytes), c->word, c->bytes);
-        gpu_submit(m->device, *c);
+        gpu_submit(&m->device->lane, *c);
         break;
     case GPU_LAUNCH:
         launch(m, c);
         break;
-    case GPU_RECORD:
-    case GPU_WAIT:
     case GPU_AWAIT:
         return true;
     }
-    return gpu_finish(m->device);
+    return gpu_finish(&m->device->lane);
 }
 
 static bool submit(void *self, const struct gpu_command *c, char text[GPU_TEXT_BYTES])
@@ -99,7 +97,7 @@ enum td_error gpu_mirror_open(struct gpu_mirror *m, struct gpu *device,
     if (device->port.arena_bytes < GPU_CHECK_BYTES)
         return TD_E_LIMIT;
     *m = (struct gpu_mirror){.device = device, .verdicts = verdicts};
-    m->copy = malloc(2 * GPU_CHECK_BYTES + GPU_EVENTS * GPU_BUFFER_BYTES);
+    m->copy = malloc(2 * GPU_CHECK_BYTES + GPU_BUFFER_BYTES);
     if (m->copy == NULL)
         return TD_E_NOMEM;
     m->fetched = m->copy + GPU_CHECK_BYTES;
@@ -108,6 +106,7 @@ enum td_error gpu_mirror_open(struct gpu_mirror *m, struct gpu *device,
                                       .arena = device->port.arena,
                                       .arena_bytes = GPU_CHECK_BYTES,
                                       .pinned = m->fetched + GPU_CHECK_BYTES};
+    m->front.lane = (struct gpu_lane){.device = &m->front, .text = m->front.text};
     m->front.frobenius = device->frobenius;
     memcpy(m->front.constants, device->constants, sizeof device->constants);
     return TD_OK;
@@ -120,6 +119,6 @@ void gpu_mirror_close(struct gpu_mirror *m)
 
 void gpu_mirror_compare(struct gpu_mirror *m)
 {
-    gpu_fill(&m->front, m->front.port.arena, 0, GPU_CHECK_BYTES);
+    gpu_fill(&m->front.lane, m->front.port.arena, 0, GPU_CHECK_BYTES);
     m->compares = true;
 }

@@ -4,6 +4,7 @@
  *
  *     bit of a place   20 .. 17   16 .. 12   11 .. 8   7 .. 4    3 .. 0
  *     low pass         block      block      round 2   round 1   round 0
+ *     middle pass      block, but for 17 .. 12, which are one round; it serves up to 2^18 rows
  *     high pass        round 1    round 0    block     block     lanes: 64 bytes side by side
  *
  * A matrix is one array here.  Levels from log_rows on are left out, so that a block takes several
@@ -35,8 +36,8 @@ GPU_FN uint32_t coset_point(uint64_t table, uint32_t log_rows, uint32_t row)
 struct tile {
     const uint32_t *from, *table;
     uint32_t *to;
-    uint32_t words; /* before the matrix ends */
-    uint32_t log_rows;
+    uint32_t words;              /* before the matrix ends */
+    uint32_t log_rows, log_kept; /* the levels end and begin there */
     bool inverse;
 };
 
@@ -49,6 +50,7 @@ GPU_FN struct tile tile_of(const struct gpu_ntt *a, uint32_t coset, uint32_t ind
                         GPU_AT(uint32_t, a->to) + coset * a->to_pitch + first,
                         left >> log != 0 ? 1u << log : (uint32_t)left,
                         a->log_rows,
+                        0,
                         inverse};
     return tile;
 }
@@ -61,14 +63,14 @@ GPU_FN void butterflies(uint32_t *v, const struct tile *tile, uint32_t place, ui
     GPU_UNROLLED
     for (uint32_t step = 0; step < levels; step++) {
         uint32_t level = tile->inverse ? levels - 1 - step : step, m = 1u << level;
-        if (first + level >= tile->log_rows)
+        if (first + level >= tile->log_rows || first + level < tile->log_kept)
             continue;
         GPU_UNROLLED
         for (uint32_t i = 0; i < 1u << (levels - 1); i++) {
             uint32_t k = i & (m - 1), j = 2 * i - k, w = table[(m + k) << first];
             uint32_t x = v[j], y = tile->inverse ? v[j + m] : kb_mul(v[j + m], w);
-            v[j] = kb_add(x, y);
-            v[j + m] = tile->inverse ? kb_mul(x + TD_KB_P - y, w) : kb_sub(x, y);
+            v[j] = kb_add_on_adder(x, y);
+            v[j + m] = tile->inverse ? kb_mul(x + TD_KB_P - y, w) : kb_drop(x - y - KB_MINUS_P);
         }
     }
 }
@@ -167,6 +169,47 @@ GPU_FN void intt_low(const struct gpu_ntt *a, struct gpu_thread t)
             ((struct quad *)tile.to)[4 * t.id + i] = q;
         }
     }
+}
+
+/* ---- the middle pass: no exchange, and whole lines of the cache */
+
+GPU_FN void middle_round(const struct gpu_ntt *a, const struct tile *tile, uint32_t place)
+{
+    uint32_t v[64];
+    tile_load(v, tile, place, 12, 64);
+    butterflies(v, tile, place, 12, 6);
+    if (tile->log_kept != 0) {
+        GPU_UNROLLED
+        for (uint32_t j = 0; j < 64; j++)
+            v[j] = kb_mul(v[j], a->scale);
+    }
+    tile_store(v, tile, place, 12, 64);
+}
+
+/* The first branch is the second with constants, which spare it a quarter of the instructions. */
+GPU_FN void middle(const struct gpu_ntt *a, struct gpu_thread t, bool inverse)
+{
+    struct tile tile = tile_of(a, t.y, t.index >> GPU_NTT_LOW_LOG, GPU_NTT_MIDDLE_LOG, inverse);
+    const uint32_t place = t.index % (1u << GPU_NTT_LOW_LOG);
+    tile.log_kept = inverse ? a->log_kept : 0;
+    if (tile.log_rows == GPU_NTT_MIDDLE_LOG) {
+        tile.log_rows = GPU_NTT_MIDDLE_LOG;
+        tile.words = 1u << GPU_NTT_MIDDLE_LOG;
+        middle_round(a, &tile, place);
+    } else {
+        tile.log_kept = 0;
+        middle_round(a, &tile, place);
+    }
+}
+
+GPU_FN void ntt_middle(const struct gpu_ntt *a, struct gpu_thread t)
+{
+    middle(a, t, false);
+}
+
+GPU_FN void intt_middle(const struct gpu_ntt *a, struct gpu_thread t)
+{
+    middle(a, t, true);
 }
 
 /* ---- the high pass: up to 2^17 rows its round 0 is all, and needs no exchange */

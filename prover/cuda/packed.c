@@ -23,21 +23,20 @@ static const struct prv_block *blocks_end(const struct prv_prover *p)
     return p->packed.blocks + p->packed.block_count;
 }
 
-/* Never a table's own cells, whose upload may overtake this. */
 void gpu_pad_blocks(const struct prv_prover *p)
 {
     const struct gpu_proof *w = p->self;
     const uint32_t log = p->shape.packed_log_rows;
     for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++) {
         if (w->plan.zeros[tree] > 0)
-            gpu_fill(w->g, column_at(p, w->plan.committed.classes[0].offset[tree]), 0,
+            gpu_fill(w->lane, column_at(p, w->plan.committed.classes[0].offset[tree]), 0,
                      gpu_bytes(w->plan.zeros[tree], log));
     }
     gpu_extend_early(p, PRV_MAIN, 0, 0, w->plan.zeros[PRV_MAIN]);
     for (const struct prv_block *b = p->packed.blocks; b < blocks_end(p); b++) {
         const uint64_t used = gpu_bytes(b->width, log - b->log_k), all = gpu_bytes(b->count, log);
         if (used < all)
-            gpu_fill(w->g, column_at(p, first_column(p, b)) + used, 0, all - used);
+            gpu_fill(w->lane, column_at(p, first_column(p, b)) + used, 0, all - used);
     }
 }
 
@@ -92,7 +91,8 @@ static bool divide_height(const struct prv_prover *p, uint32_t log)
     struct gpu_mix mix = {.columns = column_at(p, 0),
                           .weights = w->plan.heights[log].weights,
                           .list = w->plan.heights[log].list,
-                          .log_rows = log + log_k};
+                          .log_rows = log + log_k,
+                          .points = 2};
 
     if (weights == NULL || values == NULL || list == NULL)
         return false;
@@ -105,10 +105,10 @@ static bool divide_height(const struct prv_prover *p, uint32_t log)
     }
     for (uint32_t i = 0; i < 2 * k; i++)
         weights[2 * mix.width + i] = gpu_ext_of(values[i]);
-    gpu_upload(w->g, mix.list, list, mix.width * sizeof *list);
+    gpu_upload(w->lane, mix.list, list, mix.width * sizeof *list);
     gpu_divide(w, w->plan.scratch, mix, log_k, weights, points);
-    gpu_interpolate(w->g, (struct gpu_matrix){w->plan.scratch, PRV_EXT_DEGREE << log_k, log, 1},
-                    w->plan.heights[log].inverse, false);
+    gpu_interpolate(w->lane, (struct gpu_matrix){w->plan.scratch, PRV_EXT_DEGREE << log_k, log, 1},
+                    w->plan.heights[log].inverse);
     return true;
 }
 
@@ -123,7 +123,7 @@ bool gpu_make_q(const struct prv_prover *p)
     for (uint32_t i = 0; i < p->shape.class_count; i++, sum.joining = sum.out) {
         if (!divide_height(p, p->shape.classes[i].log_rows))
             return false;
-        GPU_RUN(w->g, GPU_FOLD, sum, .threads = 1u << sum.log_rows,
+        GPU_RUN(w->lane, GPU_FOLD, sum, .threads = 1u << sum.log_rows,
                 .traffic_bytes = 3 * gpu_bytes(PRV_EXT_DEGREE, sum.log_rows));
     }
     return true;

@@ -1,7 +1,7 @@
 #include "prover/cuda/plan.h"
 
 #include "prover/cuda/device_internal.h"
-#include "prover/cuda/program.h"
+#include "prover/cuda/forms.h"
 #include "prover/stark/prove_internal.h"
 
 #define ALIGN UINT64_C(256)
@@ -18,6 +18,21 @@ static uint64_t take(uint64_t *next, uint64_t bytes)
     uint64_t at = *next;
     *next += (bytes + ALIGN - 1) / ALIGN * ALIGN;
     return at;
+}
+
+/* Returns 0 for no bytes, or too many. */
+static uint64_t take_if_free(uint64_t *next, uint64_t end, uint64_t bytes)
+{
+    return bytes > 0 && bytes <= end - *next ? take(next, bytes) : 0;
+}
+
+static uint64_t tree_bytes(const struct prv_set *set, const struct prv_shape *shape,
+                           enum prv_tree tree)
+{
+    const uint32_t digest = gpu_digest_words(set->hash == PRV_HASH_KECCAK);
+    return shape->has_tree[tree]
+               ? gpu_bytes(2 * digest, shape->tree_log_rows[tree] + set->log_blowup)
+               : 0;
 }
 
 static void pack_classes(struct gpu_plan *out)
@@ -71,6 +86,14 @@ uint64_t gpu_plan_ops_max(const struct prv_machine *machine, const struct prv_sh
     return count;
 }
 
+uint64_t gpu_plan_terms_max(const struct prv_machine *machine, const struct prv_shape *shape)
+{
+    uint64_t count = 0;
+    for (uint32_t c = 0; c < machine->chip_count; c++)
+        count += shape->log_rows[c] != PRV_ABSENT ? gpu_forms_terms_max(&machine->chips[c]) : 0;
+    return count;
+}
+
 static void place_small(struct gpu_plan *out, uint64_t *next, const struct prv_machine *machine,
                         const struct prv_shape *shape)
 {
@@ -82,6 +105,8 @@ static void place_small(struct gpu_plan *out, uint64_t *next, const struct prv_m
             parts = most(parts, ext << (log + gpu_log_chunks_max(log)));
     }
     out->ops = take(next, sizeof(struct gpu_op) * gpu_plan_ops_max(machine, shape));
+    out->terms = take(next, sizeof(struct gpu_term) * gpu_plan_terms_max(machine, shape));
+    out->own_parts = take(next, parts);
     out->parts = take(next, parts);
     for (uint32_t i = 0; i < shape->class_count; i++) {
         out->classes[i].weights = take(next, 2 * ext * (shape->classes[i].columns + 1));
@@ -111,8 +136,7 @@ static void place_large(struct gpu_plan *out, uint64_t *next, const struct prv_s
     out->inverse = take(next, gpu_bytes(1, shape->classes[0].log_rows));
     for (enum prv_tree tree = PRV_MAIN; tree < PRV_TREE_COUNT; tree++) {
         if (shape->has_tree[tree])
-            out->nodes[tree] =
-                take(next, gpu_bytes(2 * digest, shape->tree_log_rows[tree] + blowup));
+            out->nodes[tree] = take(next, tree_bytes(set, shape, tree));
     }
     if (shape->class_count > 1)
         out->joining = take(next, gpu_bytes(digest, shape->classes[1].log_rows + blowup));
@@ -149,7 +173,7 @@ static uint64_t scratch_for(const struct prv_key *key, const struct prv_shape *s
         if (shape->log_rows[c] == PRV_ABSENT)
             continue;
         const uint64_t rows = UINT64_C(1) << shape->log_rows[c], bus = air_bus_width(chip);
-        bytes = most(bytes, gpu_bytes(bus * most(rows / STRIPS_MAX, GPU_AIR_THREADS), 0));
+        bytes = most(bytes, gpu_bytes(bus * most(rows / STRIPS_MAX, GPU_BUS_THREADS), 0));
         if (log_launch > 0)
             bytes = most(bytes, gpu_bytes(bus + chip->fixed_count + chip->main_count, 0) * rows);
     }
@@ -179,14 +203,20 @@ bool gpu_plan_init(struct gpu_plan *out, const struct prv_key *key, const struct
     (void)take(&next, most(next, out->scratch + scratch_for(key, shape, LOG_LAUNCH)) - next);
     next = next < end ? next : end;
     out->scratch_bytes = next - out->scratch;
+    if (key->set->log_blowup > 1 && key->set->widths == NULL)
+        out->nodes[PRV_FIXED] = take_if_free(&next, end, tree_bytes(key->set, shape, PRV_FIXED));
     for (uint32_t k = 0; k < PRV_TREE_COUNT; k++) {
         const enum prv_tree tree = (PRV_MAIN + k) % PRV_TREE_COUNT; /* the fixed one gains least */
         for (uint32_t i = 0; i < shape->class_count; i++) {
             const struct prv_class *class = &shape->classes[i];
             uint64_t bytes = gpu_bytes(class->width[tree], class->log_rows) << key->set->log_blowup;
-            if (bytes > 0 && bytes <= end - next)
-                out->classes[i].kept[tree] = take(&next, bytes);
+            out->classes[i].kept[tree] = take_if_free(&next, end, bytes);
         }
+    }
+    for (uint32_t i = 0; i < shape->class_count; i++) {
+        const struct prv_class *class = &shape->classes[i];
+        const uint64_t bytes = gpu_bytes(class->offset[PRV_BUS], class->log_rows);
+        out->classes[i].values = take_if_free(&next, end, bytes);
     }
     out->bytes = next - arena;
     return true;

@@ -1,12 +1,14 @@
 /* Where everything of one proof lies in the device's arena.  It follows from the heights alone,
  * before any work: a proof that has begun does not run out of memory.  [prover]
  *
- *     small things | by class: coefficients, twiddles | trees | FRI | scratch | kept extensions
+ *     small things | by class: coefficients, twiddles | trees | FRI | scratch | kept extensions |
+ * values
  *
  * 1. Nothing but the scratch is used for two things.
  * 2. In the least memory tables are evaluated in place; extensions pass through the scratch in
  *    slices, and are made again for quotients and queries.  More goes first to the scratch, until
- *    short tables fill a launch by several cosets at once, then to extensions that are kept.
+ *    short tables fill a launch by several cosets at once, then to extensions that are kept, and
+ *    last to the values on the trace, which the buses read.
  * 3. Where the set packs, zeros fill up each block's coefficients to whole committed columns, which
  *    form one class: each tree's in turn, then Q's. */
 #pragma once
@@ -17,6 +19,8 @@ struct gpu_class_plan {
     uint64_t coefficients;         /* all its columns, in the order of struct prv_class */
     uint64_t weights;              /* of its deep quotient */
     uint64_t kept[PRV_TREE_COUNT]; /* [cosets][width][rows], or 0 */
+    uint64_t
+        values; /* plain, of the fixed and main columns, laid out as their coefficients; or 0 */
 };
 
 /* Addresses, but for what is in bytes. */
@@ -26,7 +30,8 @@ struct gpu_plan {
      */
     uint32_t zeros[PRV_TREE_COUNT];
     uint64_t least_bytes, bytes; /* what it needs; what it takes */
-    uint64_t ops, parts;         /* all programs; what the chunks of one give */
+    uint64_t ops, terms;         /* of all chips: their programs, their interactions */
+    uint64_t own_parts, parts;   /* what the chunks of one program give, and of its interactions */
     uint64_t alphas, sums, totals, dots, nonce, list, gathered;
     struct gpu_class_plan classes[PRV_HEIGHTS_MAX];
     struct {
@@ -36,7 +41,7 @@ struct gpu_plan {
     uint64_t q, q_extension;
     uint64_t twiddles, inverse; /* without shift, of the tallest class: all cosets; the first */
     /* Numbered as in struct prv_stages; the level of 2^log nodes begins at word 2^log.  The fixed
-     * tree stays with the program, on the host. */
+     * tree has none where the host keeps its extension, and finds its paths at once. */
     uint64_t nodes[PRV_TREE_COUNT + PRV_LOG_ROWS_MAX];
     uint64_t joining; /* digests of a lower class's rows */
     uint64_t folded[PRV_LOG_ROWS_MAX + 1], words[PRV_LOG_ROWS_MAX];
@@ -47,9 +52,11 @@ struct gpu_plan {
 
 /* Returns the most operations that the programs of all tables of this shape have. */
 uint64_t gpu_plan_ops_max(const struct prv_machine *machine, const struct prv_shape *shape);
+/* The same for the terms of their interactions. */
+uint64_t gpu_plan_terms_max(const struct prv_machine *machine, const struct prv_shape *shape);
 
-/* False when arena_bytes < out->least_bytes.  log_bytes: of the execution log, which passes through
- * the scratch. */
+/* False when arena_bytes < out->least_bytes.  log_bytes: of the largest table's records, which
+ * pass through the scratch. */
 TD_MUST_CHECK bool gpu_plan_init(struct gpu_plan *out, const struct prv_key *key,
                                  const struct prv_shape *tables, uint64_t log_bytes, uint64_t arena,
                                  uint64_t arena_bytes);

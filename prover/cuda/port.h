@@ -1,12 +1,12 @@
 /* All that the prover asks of a device.  Two implementations: NVIDIA's driver (driver.h), and the
  * kernels compiled for the host (tests/prover/cuda/emulator.h).  [prover]
  *
- * 1. Commands of one stream run in order, at any time before an event behind them is awaited.
- * Between streams there is no order but by events.
- * 2. The host's side of a copy lies in the pinned memory, or for an upload within one registered
- * region, and is the device's until then.
- * 3. A failure may be reported by any later call.  After it only `close` is of use.
- * 4. One thread at a time, not always the same; but another may be in register_host meanwhile. */
+ * 1. Commands of one lane run in order, at any time before the lane is awaited.  Between lanes
+ * there is no order.
+ * 2. The host's side of a copy lies in the lane's pinned memory, or for an upload within one
+ * registered region, and is the device's until then.
+ * 3. A failure may be reported by any later call, in any lane.  After it only `close` is of use.
+ * 4. One thread at a time in each lane, not always the same, and one for the regions. */
 #pragma once
 
 #include <stdbool.h>
@@ -16,11 +16,10 @@
 #include "prover/cuda/kernels.h"
 
 #define GPU_TEXT_BYTES 200u
-#define GPU_EVENTS 3u
-/* Of staging, for each event: some 0.2 ms on PCIe 4, beside which starting a copy costs little. */
+/* A CUDA stream each; by default the driver has as many queues to a device. */
+#define GPU_LANES 8u
+/* Pinned, for each lane: some 0.2 ms on PCIe 4, beside which starting a copy costs little. */
 #define GPU_BUFFER_BYTES ((size_t)4 << 20)
-
-enum gpu_stream { GPU_COMPUTE, GPU_TRANSFER, GPU_STREAMS };
 
 enum gpu_verb {
     GPU_UPLOAD,   /* to, host, bytes */
@@ -28,9 +27,7 @@ enum gpu_verb {
     GPU_COPY,     /* to, from, bytes */
     GPU_FILL,     /* to, word, bytes */
     GPU_LAUNCH,   /* kernel, grid, arguments: read during the call */
-    GPU_RECORD,   /* event: it stands for what the stream holds now */
-    GPU_WAIT,     /* event, as last recorded: the stream waits */
-    GPU_AWAIT,    /* the same: the caller waits, and fails after `word` milliseconds */
+    GPU_AWAIT,    /* the caller waits for the lane, and fails after `word` milliseconds */
 };
 
 struct gpu_grid {
@@ -40,10 +37,10 @@ struct gpu_grid {
 
 struct gpu_command {
     enum gpu_verb verb;
-    enum gpu_stream stream;
+    uint32_t lane;
     uint64_t to, from, bytes;
     void *host;
-    uint32_t word, event;
+    uint32_t word;
     enum gpu_kernel kernel;
     struct gpu_grid grid;
     const void *arguments;
@@ -52,20 +49,21 @@ struct gpu_command {
 struct gpu_port {
     void *self; /* NULL: closed */
     bool (*submit)(void *self, const struct gpu_command *command, char text[GPU_TEXT_BYTES]);
-    bool (*close)(void *self);   /* false: it hangs, and is held until the process ends */
+    /* Wait for all lanes, after a failure too.  False: the device hangs, and is of no more use. */
+    bool (*drain)(void *self);
+    void (*close)(void *self);   /* after `drain`; one that hangs is held until the process ends */
     uint64_t arena, arena_bytes; /* the one allocation on the device, aligned to 256 bytes */
     uint64_t
         used_bytes; /* of the device once it is open: with the driver's own, and other processes' */
-    uint8_t *pinned; /* [GPU_EVENTS][GPU_BUFFER_BYTES] */
+    uint8_t *pinned; /* [GPU_LANES][GPU_BUFFER_BYTES] */
     char name[128];  /* for people */
     /* Let uploads read a region of the caller's memory, which overlaps no other.  A refusal, with
      * `text`, is no failure of the device.  NULL: this port registers nothing. */
     bool (*register_host)(void *self, const void *host, size_t bytes, char text[GPU_TEXT_BYTES]);
-    /* Wait for all uploads, and undo that.  Due before `close`, after a failure too. */
+    /* Undo that, once no upload reads there.  Due before `close`, after a failure too. */
     void (*unregister_host)(void *self, const void *host);
-    uint64_t free_bytes;  /* what the arena could have had more */
-    uint64_t cache_bytes; /* of the L2 cache; 0: unknown */
-    bool is_full;         /* it did not open because other processes have its memory */
+    uint64_t free_bytes; /* what the arena could have had more */
+    bool is_full;        /* it did not open because other processes have its memory */
 };
 
 /* Open a device with an arena of bytes_max, or of what is free.  After a failure nothing is held,

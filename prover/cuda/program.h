@@ -1,10 +1,10 @@
-/* From a chip's description to the operations of air.cuh, so that a new or changed chip needs no
- * new kernel.  [prover]
+/* From a chip's own constraints to the operations of air.cuh, so that a new or changed chip needs
+ * no new kernel.  [prover]
  *
  * A thread runs its operations one after the other and mostly waits for each, so only many threads
  * keep a device busy.  The program of a short table is therefore cut into chunks, each with threads
- * of its own.  A chunk has some of the chip's items, which are its own constraints and then its
- * pairs of interactions, and computes again what it shares with other chunks. */
+ * of its own.  A chunk has some of the constraints, and computes again what it shares with other
+ * chunks. */
 #pragma once
 
 #include "base/core/arena.h"
@@ -15,23 +15,22 @@ struct gpu_program {
     uint32_t first_op; /* among all programs of the proof */
     uint32_t log_chunks;
     uint32_t block_rows, shared_words; /* of a block; the latter may be more than it can have */
+    bool has_selectors;
 };
 
 /* Returns log2 of the most chunks that a table of this height gets. */
 uint32_t gpu_log_chunks_max(uint32_t log_rows);
 
-/* Returns the most operations that both programs of a chip have together. */
+/* Returns the most operations that the program of a chip has. */
 uint64_t gpu_program_ops_max(const struct air_chip *chip);
 
-/* Appends the chip's two programs to `ops`, which has *op_count operations and room for
- * gpu_program_ops_max more: out[0] has only its interactions, out[1] all items.  Returns false when
- * `scratch`, which is left as it was, is too small. */
-TD_MUST_CHECK bool gpu_program_compile(struct gpu_program out[2], struct gpu_op *ops,
+/* Returns what an input of the chip's frame is as an operand. */
+uint32_t gpu_operand_of(const struct air_chip *chip, const struct td_kb *publics, uint32_t place);
+
+/* Appends the chip's program to `ops`, which has *op_count operations and room for
+ * gpu_program_ops_max more.  Returns false when `scratch`, which is left as it was, is too small.
+ */
+TD_MUST_CHECK bool gpu_program_compile(struct gpu_program *out, struct gpu_op *ops,
                                        uint32_t *op_count, const struct air_chip *chip,
                                        uint32_t log_rows, const struct td_kb *publics,
                                        struct td_arena *scratch);
-
-static inline uint32_t gpu_blocks_for(struct gpu_program program, uint32_t rows)
-{
-    return (rows + program.block_rows - 1) / program.block_rows;
-}

@@ -1,8 +1,7 @@
-/* From the execution log to columns, and the counts of lookups: the twin of prover/machine/trace.c.
- */
+/* From the execution log to columns: the twin of prover/machine/trace.c. */
 #pragma once
 
-#include "prover/cuda/air.cuh"
+#include "prover/cuda/field.cuh"
 #include "prover/machine/mode_row.h"
 
 /* The tables use the same names.  C has no namespaces, but has compiled these files already. */
@@ -80,25 +79,4 @@ GPU_FN void expand(const struct gpu_expand *a, struct gpu_thread t)
         FILL_OF(PRV_BRANCH)(cells, stride, &step);
     else if (a->table == 9)
         FILL_OF(PRV_MUL)(cells, stride, &step);
-}
-
-GPU_FN void lookups(const struct gpu_lookups *a, struct gpu_thread t)
-{
-    if (row_of(&a->table, t) >= a->count)
-        return;
-    struct reader r = reader_of(&a->table, t, true);
-    GPU_ROLLED
-    for (uint32_t i = 2 * r.first; i < gpu_min(2 * r.end, a->table.interactions); i++) {
-        uint32_t multiplicity = next_value(&r), length = r.yielded.b, row = 0;
-        const struct gpu_counter *counter = &a->buses[r.yielded.to];
-        GPU_ROLLED
-        for (uint32_t k = 0; k < length; k++) {
-            uint32_t x = next_value(&r);
-            if (k < 3)
-                row += kb_plain(x) * counter->weights[k];
-        }
-        row = (row - counter->base) >> counter->shift;
-        if (multiplicity != 0 && row < counter->rows)
-            gpu_atomic_increment(GPU_AT(uint32_t, counter->column) + row);
-    }
 }

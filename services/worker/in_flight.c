@@ -4,7 +4,7 @@
 #include "services/worker/prover_device.h"
 
 #define IN_FLIGHT_MAX 16u   /* unless the option says more */
-#define IN_FLIGHT_LEAST 6u  /* that keep a card busy on a fast host, by `make gpu-forecast` */
+#define IN_FLIGHT_LEAST 6u  /* that keep a card busy on a fast host */
 #define IN_FLIGHT_AMPLE 14u /* that do so on a slow one */
 #define PROOF_BYTES                                                                                \
     (UINT64_C(666) << 20) /* 0.65 GiB: a thread's mapping, its input and its proof */

@@ -18,6 +18,7 @@
 
 static pthread_mutex_t cpu_lock = PTHREAD_MUTEX_INITIALIZER; /* held through a proof there */
 static struct td_arena cpu_arena; /* under cpu_lock; its peak is what the system has backed */
+static atomic_uint gpu_tasks;     /* under way */
 
 const char *node_prover_step_text(enum node_prover_step step)
 {
@@ -224,8 +225,13 @@ static enum td_error verify_and_keep(struct run *r, const struct prv_key *key,
 static enum td_error prove(struct run *r, const struct node_prover *p, const struct node_task *task,
                            struct td_arena *arena, char text[NODE_PROVER_TEXT_BYTES])
 {
-    const struct prv_job job = {
-        .pool = p->pool, .arena = arena, .progress = on_stage, .self = r, .spends_main = true};
+    /* Runs of a pool queue up, so proofs that overlap do better with a thread each. */
+    const bool is_alone = r->gpu == NULL || gpu_tasks == 1;
+    const struct prv_job job = {.pool = is_alone ? p->pool : NULL,
+                                .arena = arena,
+                                .progress = on_stage,
+                                .self = r,
+                                .spends_main = true};
     struct node_trace trace = {.log = NULL};
     struct td_bytes proof;
 
@@ -315,7 +321,9 @@ enum td_error node_prover_prove_task(struct node_proof *out, const struct node_p
     r.since_ns = td_clock_mono_ns(&r.clock);
     if (r.gpu != NULL) {
         struct td_arena mapping = node_mapping_take(r.gpu);
+        gpu_tasks++;
         err = prove_in(&r, p, task, &mapping, text);
+        gpu_tasks--;
         /* The CPU needs that memory, and a device that hangs may still read it. */
         if (out->gpu.counts.fallbacks > 0 || !gpu_is_usable(r.gpu))
             node_mapping_free(r.gpu, &mapping);

@@ -31,8 +31,7 @@ enum {
 HANDLE(CUctx_st) context;
 HANDLE(CUmod_st) module;
 HANDLE(CUfunc_st) functions[GPU_KERNEL_COUNT];
-HANDLE(CUstream_st) streams[GPU_STREAMS];
-HANDLE(CUevent_st) events[GPU_EVENTS];
+HANDLE(CUstream_st) streams[GPU_LANES];
 
 struct standin standin = {.block_registers = 65536,
                           .major = 9,
@@ -40,7 +39,7 @@ struct standin standin = {.block_registers = 65536,
                           .lockable_bytes = SIZE_MAX};
 static _Thread_local struct CUctx_st *current;
 static _Atomic bool spoiled;
-static bool initialised, has_arena, has_pinned, is_uploading;
+static bool initialised, has_arena, has_pinned;
 static struct gpu_port port;
 static struct fatbin_needs needs[GPU_KERNEL_COUNT];
 static const void *loaded;
@@ -120,9 +119,7 @@ unsigned cuDeviceGetName(char *name, int cap, int device)
 unsigned cuDeviceGetAttribute(int *value, unsigned attribute, int device)
 {
     TD_ASSERT(device >= 100);
-    *value = attribute == GPU_CU_MAJOR      ? standin.major
-             : attribute == GPU_CU_L2_BYTES ? 50 << 20
-                                            : 0;
+    *value = attribute == GPU_CU_MAJOR ? standin.major : 0;
     return fails() ? FAULT : 0;
 }
 
@@ -202,7 +199,7 @@ unsigned cuMemFree_v2(unsigned long long at)
 
 unsigned cuMemAllocHost_v2(void **out, size_t bytes)
 {
-    TD_ASSERT(has_arena && bytes == GPU_EVENTS * GPU_BUFFER_BYTES);
+    TD_ASSERT(has_arena && bytes == GPU_LANES * GPU_BUFFER_BYTES);
     if (fails_in_context())
         return FAULT;
     *out = port.pinned;
@@ -230,7 +227,9 @@ unsigned cuMemHostRegister_v2(void *at, size_t bytes, unsigned flags)
 
 unsigned cuMemHostUnregister(void *at)
 {
-    TD_ASSERT(current == &context && !is_uploading);
+    TD_ASSERT(current == &context);
+    if (spoiled) /* a fault has ended all uploads */
+        port.drain(port.self);
     port.unregister_host(port.self, at);
     return ended(&(bool){true});
 }
@@ -238,7 +237,11 @@ unsigned cuMemHostUnregister(void *at)
 unsigned cuStreamCreate(struct CUstream_st **out, unsigned flags)
 {
     TD_ASSERT(flags == GPU_CU_NON_BLOCKING);
-    return fails_in_context() ? FAULT : born(&(*out = &streams[streams[0].alive])->alive);
+    if (fails_in_context())
+        return FAULT;
+    for (*out = streams; (*out)->alive; ++*out)
+        TD_ASSERT(*out + 1 < streams + GPU_LANES);
+    return born(&(*out)->alive);
 }
 
 unsigned cuStreamDestroy_v2(struct CUstream_st *stream)
@@ -246,85 +249,52 @@ unsigned cuStreamDestroy_v2(struct CUstream_st *stream)
     return ended(&stream->alive);
 }
 
-unsigned cuEventCreate(struct CUevent_st **out, unsigned flags)
-{
-    TD_ASSERT(flags == GPU_CU_NO_TIMING);
-    return fails_in_context() ? FAULT
-                              : born(&(*out = &events[events[0].alive + events[1].alive])->alive);
-}
-
-unsigned cuEventDestroy_v2(struct CUevent_st *event)
-{
-    return ended(&event->alive);
-}
-
 /* ---- commands */
 
-static unsigned submit(struct CUstream_st *stream, struct CUevent_st *event, struct gpu_command c)
+static unsigned submit(struct CUstream_st *stream, struct gpu_command c)
 {
     char text[GPU_TEXT_BYTES];
-    TD_ASSERT(stream->alive && event->alive && has_arena);
-    c.stream = (enum gpu_stream)(stream - streams);
-    c.event = (uint32_t)(event - events);
+    TD_ASSERT(stream->alive && has_arena);
+    c.lane = (uint32_t)(stream - streams);
     return fails_in_context() || !port.submit(port.self, &c, text) ? FAULT : 0;
 }
 
-/* Only asked before something is given back, where the emulator drops or runs what is left. */
+/* Never ready when first asked. */
 unsigned cuStreamQuery(struct CUstream_st *stream)
 {
-    TD_ASSERT(stream->alive);
-    is_uploading = is_uploading && (standin.hangs || stream != &streams[GPU_TRANSFER]);
-    return fails_in_context() ? FAULT : standin.hangs ? GPU_CU_NOT_READY : 0;
-}
-
-unsigned cuStreamWaitEvent(struct CUstream_st *stream, struct CUevent_st *event, unsigned flags)
-{
-    TD_ASSERT(flags == 0);
-    return submit(stream, event, (struct gpu_command){.verb = GPU_WAIT});
-}
-
-unsigned cuEventRecord(struct CUevent_st *event, struct CUstream_st *stream)
-{
-    return submit(stream, event, (struct gpu_command){.verb = GPU_RECORD});
-}
-
-/* Never ready when first asked. */
-unsigned cuEventQuery(struct CUevent_st *event)
-{
-    static bool asked;
+    static _Thread_local bool asked;
     asked = !asked;
     if (asked || standin.hangs)
         return GPU_CU_NOT_READY;
-    return submit(streams, event, (struct gpu_command){.verb = GPU_AWAIT});
+    return submit(stream, (struct gpu_command){.verb = GPU_AWAIT});
 }
 
 unsigned cuMemcpyHtoDAsync_v2(unsigned long long to, const void *from, size_t bytes,
                               struct CUstream_st *stream)
 {
     struct gpu_command c = {.verb = GPU_UPLOAD, .to = to, .host = (void *)from, .bytes = bytes};
-    is_uploading = true;
-    return submit(stream, events, c);
+    return submit(stream, c);
 }
 
 unsigned cuMemcpyDtoHAsync_v2(void *to, unsigned long long from, size_t bytes,
                               struct CUstream_st *stream)
 {
     struct gpu_command c = {.verb = GPU_DOWNLOAD, .host = to, .from = from, .bytes = bytes};
-    return submit(stream, events, c);
+    return submit(stream, c);
 }
 
 unsigned cuMemcpyDtoDAsync_v2(unsigned long long to, unsigned long long from, size_t bytes,
                               struct CUstream_st *stream)
 {
     struct gpu_command c = {.verb = GPU_COPY, .to = to, .from = from, .bytes = bytes};
-    return submit(stream, events, c);
+    return submit(stream, c);
 }
 
 unsigned cuMemsetD32Async(unsigned long long to, unsigned word, size_t words,
                           struct CUstream_st *stream)
 {
     struct gpu_command c = {.verb = GPU_FILL, .to = to, .word = word, .bytes = 4 * words};
-    return submit(stream, events, c);
+    return submit(stream, c);
 }
 
 /* The limits of every device from sm_80 on, which gives a thread registers in eights. */
@@ -363,5 +333,5 @@ unsigned cuLaunchKernel(struct CUfunc_st *function, unsigned x, unsigned y, unsi
         return refusal(&c);
     if (is_named(c.kernel, "TD_STANDIN_FAULT"))
         spoiled = standin.sticky = true;
-    return submit(stream, events, c);
+    return submit(stream, c);
 }

@@ -14,7 +14,7 @@ endif
 # `make gpu` runs the same program on a device, `make gpu-emulated` with larger sizes.
 test('prover_cuda',
   executable('test_prover_cuda', 'test_faults.c', 'test_kernels.c', 'test_proofs.c', 'twins.c',
-    c_args: [gpu_test_args, prover_cuda_args], link_with: gpu_emulator, link_args: '-Wl,--wrap=gpu_turn_take',
+    c_args: [gpu_test_args, prover_cuda_args], link_with: gpu_emulator,
     dependencies: [prover_cuda, prover_cells, prover_tests]),
   depends: gpu_standin, suite: ['unit', 'prover', 'long'], env: test_env, timeout: 300)
 test('prover_cuda_worker',
@@ -29,4 +29,3 @@ if guest_images.has_key('hello-guest')
 endif
 
 subdir('sass')
-subdir('forecast')

@@ -62,7 +62,7 @@ class Devices(unittest.TestCase):
 
     def test_a_worker_takes_more_of_a_large_card_unless_it_is_shared_or_limited(self):
         self.need_kernels()
-        for flag, mib in (("--prover.devices=0", 208), ("--prover.devices=0,0", 52),
+        for flag, mib in (("--prover.devices=0", 416), ("--prover.devices=0,0", 52),
                           (f"--prover.device_memory={26 << 20}", 26)):
             with Process(TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home, flag,
                          f"--prover.mem_limit={64 << 20}", env=ENV | {"TD_STANDIN_FREE": str(8 << 30)},

@@ -33,9 +33,7 @@ Test(gpu_driver, prototypes_are_those_of_cuda_h)
     GPU_CU_LIST(COMPARE)
     cr_expect_eq(GPU_CU_MAJOR, CU_DEVICE_ATTRIBUTE_COMPUTE_CAPABILITY_MAJOR);
     cr_expect_eq(GPU_CU_MINOR, CU_DEVICE_ATTRIBUTE_COMPUTE_CAPABILITY_MINOR);
-    cr_expect_eq(GPU_CU_L2_BYTES, CU_DEVICE_ATTRIBUTE_L2_CACHE_SIZE);
     cr_expect_eq(GPU_CU_NON_BLOCKING, CU_STREAM_NON_BLOCKING);
-    cr_expect_eq(GPU_CU_NO_TIMING, CU_EVENT_DISABLE_TIMING);
     cr_expect_eq(GPU_CU_NO_MEMORY, CUDA_ERROR_OUT_OF_MEMORY);
     cr_expect_eq(GPU_CU_STUB, CUDA_ERROR_STUB_LIBRARY);
     cr_expect_eq(GPU_CU_NO_DEVICE, CUDA_ERROR_NO_DEVICE);
@@ -146,7 +144,7 @@ Test(gpu_faults, the_arena_is_what_is_free)
 Test(gpu_faults, the_arena_grows_but_leaves_room_for_a_second_worker)
 {
     /* Free beside the first arena of 13 MiB, the driver's 256 and 1024 for a second one; result. */
-    static const uint64_t CASES[][2] = {{0, 13}, {13, 13}, {20, 20}, {500, 52}};
+    static const uint64_t CASES[][2] = {{0, 13}, {13, 13}, {20, 20}, {500, 104}};
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
         standin->free_bytes = (13 + 256 + 1024 + CASES[i][0]) * MIB;
         cr_assert(gpu_open(&g, standin_open, 0, 16 * MIB) == TD_OK && gpu_grow(&g) == TD_OK);
@@ -255,7 +253,6 @@ Test(gpu_faults, a_cancelled_proof_leaves_the_device_usable)
 {
     static enum prv_stage stop;
     cr_assert_eq(gpu_open(&g, emulator_open, 0, MIB), TD_OK);
-    emulator.eager_transfers = true;
     t.job.progress = until;
     t.job.self = &stop;
     for (stop = 0; stop < PRV_STAGE_COUNT; stop++) {
@@ -343,9 +340,7 @@ Test(gpu_faults, no_upload_outlasts_a_proof_that_ends_early)
     cr_assert_eq(gpu_open(&g, emulator_open, 0, MIB), TD_OK);
     for (t.arena.cap = t.arena.used; emulator.downloads == 0; t.arena.cap += 64) {
         cr_assert_eq(prove(), TD_E_NOMEM);
-        const uint64_t after = emulator.in_place_bytes;
-        gpu_forget(&g, &t.arena); /* this runs every upload that is left */
-        cr_assert_eq(emulator.in_place_bytes, after);
+        gpu_forget(&g, &t.arena); /* the emulator aborts if an upload is left */
     }
     t.arena.cap = cap;
     emulator.in_place_bytes = 0;
@@ -422,8 +417,8 @@ Test(gpu_faults, a_wrong_proof_names_the_kernel_that_expands_the_log)
 static void expect_launch_refused(struct gpu_size size, const char *why)
 {
     cr_assert_eq(gpu_open(&g, standin_open, 0, MIB), TD_OK);
-    gpu_run(&g, GPU_P2_NODES, &(struct gpu_nodes){0}, sizeof(struct gpu_nodes), size);
-    cr_expect(g.failed && strstr(g.text, why) != NULL, "%s", g.text);
+    gpu_run(&g.lane, GPU_P2_NODES, &(struct gpu_nodes){0}, sizeof(struct gpu_nodes), size);
+    cr_expect(g.lane.failed && strstr(g.text, why) != NULL, "%s", g.text);
     gpu_close(&g);
 }
 
@@ -485,103 +480,191 @@ Test(gpu_faults, who_waits_shows_life_as_long_as_the_device_does)
     pthread_t waiter;
     cr_assert_eq(gpu_open(&g, emulator_open, 0, MIB), TD_OK);
     cr_assert_eq(prove(), TD_OK);
-    cr_expect_geq(g.turns.steps, PRV_STAGE_COUNT);
-    gpu_turn_take(&g.turns, NULL, NULL);
+    cr_expect_geq(g.leases.steps, PRV_STAGE_COUNT);
+    struct gpu_lease whole = {.bytes = GPU_WHOLE_DEVICE};
+    gpu_lease_take(&g.leases, &whole, NULL);
     cr_assert_eq(pthread_create(&waiter, NULL, prove_until_cancelled, &result), 0);
     poll(NULL, 0, 1500);
     cr_expect_eq(result, -1, "a sign of life behind a device that is stuck");
-    for (uint32_t i = 0; i < 3000 && result == -1; i++, g.turns.steps++)
+    for (uint32_t i = 0; i < 3000 && result == -1; i++, g.leases.steps++)
         poll(NULL, 0, 10);
     cr_expect_eq(result, TD_E_CANCELLED);
-    gpu_turn_end(&g.turns);
+    gpu_lease_end(&g.leases, &whole);
     pthread_join(waiter, NULL);
     cr_expect_eq(outcome.counts.failures + outcome.counts.fallbacks, 0);
 }
 
-/* ---- pauses; the turn is given up twice in a proof of a set that packs */
+/* ---- proofs side by side */
 
-static void pack(void)
+struct intruder {
+    pthread_t thread;
+    enum td_error err;
+    struct gpu_outcome outcome;
+};
+
+/* Its public values differ, so that it would spoil a proof whose memory or lane it shared. */
+static void *intrude(void *self)
 {
-    static const uint16_t WIDTHS[PRV_TREE_COUNT] = {45, 45, 45, 60};
-    struct prv_set set = twins_set(PRV_SET_PACKED);
-    set.log_rows_max = 11;
-    set.queries = 4;
-    set.widths = WIDTHS;
-    twins_free(&t);
-    sample_free(&sample);
-    sample_walk(&sample, 7, 100);
-    twins_init(&t, &sample.machine, set, sample.fixed, sample.main, sample.publics);
-    t.trace.in_place = true;
-}
-
-/* What a thread does that gets the turn at each pause of the test's own proof. */
-static void (*in_pause)(void);
-static uint32_t pauses;
-
-/* NOLINTBEGIN(bugprone-reserved-identifier, cert-dcl37-c, cert-dcl51-cpp): the linker's names */
-__typeof__(gpu_turn_take) __real_gpu_turn_take, __wrap_gpu_turn_take;
-
-bool __wrap_gpu_turn_take(struct gpu_turns *turns, const struct gpu_lease *lease,
-                          const struct prv_job *job)
-{
-    void (*const action)(void) = in_pause;
-    if (action != NULL && lease != NULL && lease->is_held) {
-        in_pause = NULL;
-        pauses++;
-        action();
-        in_pause = action;
-    }
-    return __real_gpu_turn_take(turns, lease, job);
-}
-/* NOLINTEND(bugprone-reserved-identifier, cert-dcl37-c, cert-dcl51-cpp) */
-
-/* Its cells differ, so that it would spoil a proof whose memory it shared. */
-static void attempt_another(void)
-{
-    struct td_kb publics[AIR_PUBLIC_MAX] = {{5}, {6}, {7}};
-    const struct gpu_trace trace = {.main = t.trace.main, .publics = publics};
-    enum prv_stage stop = PRV_STAGE_OPEN;
-    struct prv_job job = {.arena = &t.arena, .progress = until, .self = &stop};
-    struct gpu_outcome own;
+    struct intruder *i = self;
+    const struct td_kb publics[AIR_PUBLIC_MAX] = {{5}, {6}, {7}};
+    enum prv_stage stop = PRV_STAGE_QUERY;
+    struct td_arena arena;
     struct td_bytes proof;
-    cr_expect_eq(gpu_prove(&g, &proof, &own, &t.program, &trace, &job), TD_E_CANCELLED);
+    i->err = td_mem_arena_new(&arena, 64 * MIB);
+    if (i->err == TD_OK)
+        i->err = gpu_prove(&g, &proof, &i->outcome, &t.program,
+                           &(struct gpu_trace){.main = t.trace.main, .publics = publics},
+                           &(struct prv_job){.arena = &arena, .progress = until, .self = &stop});
+    td_mem_arena_free(&arena);
+    return NULL;
 }
 
-Test(gpu_faults, another_proof_uses_the_other_end_of_the_arena_in_a_pause)
+static bool let_another_prove(void *count, enum prv_stage, uint32_t, uint32_t)
 {
-    pack();
+    struct intruder i;
+    intrude(&i);
+    *(uint32_t *)count += i.err == TD_E_CANCELLED && i.outcome.peak_bytes > 0;
+    return true;
+}
+
+Test(gpu_faults, another_proof_runs_beside_each_stage)
+{
+    uint32_t count = 0;
     cr_assert_eq(gpu_open(&g, emulator_open, 0, 32 * MIB), TD_OK);
-    in_pause = attempt_another;
-    cr_expect(prove() == TD_OK && outcome.counts.failures == 0 && pauses == 2, "%s", g.text);
+    t.job.progress = let_another_prove;
+    t.job.self = &count;
+    cr_expect(prove() == TD_OK && outcome.counts.failures == 0, "%s", outcome.text);
+    cr_expect_geq(count, PRV_STAGE_COUNT);
 }
 
-static void fail_twice(void)
+static void await_waiters(uint32_t count)
 {
-    if (pauses <= 2)
-        gpu_close(&g);
+    for (uint32_t seen = 0; seen < count; poll(NULL, 0, 1)) {
+        pthread_mutex_lock(&g.leases.lock);
+        seen = 0;
+        for (const struct gpu_lease *l = g.leases.waiting; l != NULL; l = l->next)
+            seen++;
+        pthread_mutex_unlock(&g.leases.lock);
+    }
 }
 
-Test(gpu_faults, a_paused_proof_begins_again_when_the_device_was_closed)
+/* The intruder meets the fault, and waits for the whole device while this proof still has a lease.
+ */
+static bool let_another_fail(void *self, enum prv_stage stage, uint32_t, uint32_t)
 {
-    pack();
-    cr_assert_eq(gpu_open(&g, emulator_open, 0, 32 * MIB), TD_OK);
-    in_pause = fail_twice;
-    cr_expect(prove() == TD_OK && outcome.counts.failures == 0 && pauses == 4, "%s", g.text);
+    struct intruder *i = self;
+    if (stage != PRV_STAGE_BUS || standin->fail_at != 0)
+        return true;
+    standin->fail_at = standin->calls + 1;
+    cr_assert_eq(pthread_create(&i->thread, NULL, intrude, i), 0);
+    await_waiters(1);
+    return true;
 }
 
-Test(gpu_faults, threads_wait_for_memory_that_a_paused_proof_holds)
+Test(gpu_faults, a_fault_that_ends_two_proofs_counts_once)
 {
-    struct td_pool *pool = td_pool_new(3);
-    pack();
+    struct intruder i;
+    cr_assert_eq(gpu_open(&g, standin_open, 0, 32 * MIB), TD_OK);
+    t.job.progress = let_another_fail;
+    t.job.self = &i;
+    cr_expect_eq(prove(), TD_OK, "%s", outcome.text);
+    pthread_join(i.thread, NULL);
+    cr_expect_eq(i.err, TD_E_CANCELLED);
+    cr_expect(outcome.counts.failures + i.outcome.counts.failures == 1 && g.closings == 1);
+}
+
+static void *note_closings(void *out)
+{
+    struct gpu_lease lease = {.bytes = 32 * MIB};
+    gpu_lease_take(&g.leases, &lease, NULL);
+    *(uint32_t *)out = g.closings;
+    gpu_lease_end(&g.leases, &lease);
+    return NULL;
+}
+
+struct heir {
+    pthread_t thread;
+    uint32_t closings;
+};
+
+static bool fail_before_an_heir(void *self, enum prv_stage stage, uint32_t, uint32_t)
+{
+    struct heir *h = self;
+    if (stage != PRV_STAGE_BUS || standin->fail_at != 0)
+        return true;
+    cr_assert_eq(pthread_create(&h->thread, NULL, note_closings, &h->closings), 0);
+    await_waiters(1);
+    standin->fail_at = standin->calls + 1;
+    return true;
+}
+
+Test(gpu_faults, a_failed_lanes_memory_is_leased_again_only_after_a_drain)
+{
+    cr_assert_eq(gpu_open(&g, standin_open, 0, 32 * MIB), TD_OK);
+    t.job.progress = fail_before_an_heir;
+    for (uint32_t round = 1; round <= 20; round++) {
+        struct heir h;
+        t.job.self = &h;
+        standin->fail_at = 0;
+        cr_assert_eq(prove(), TD_OK, "%s", outcome.text);
+        pthread_join(h.thread, NULL);
+        cr_assert_eq(h.closings, round);
+    }
+}
+
+static void *forget_arena(void *done)
+{
+    gpu_forget(&g, &t.arena);
+    *(atomic_bool *)done = true;
+    return NULL;
+}
+
+Test(gpu_faults, memory_is_not_unregistered_beside_a_proof_that_might_hang)
+{
+    struct gpu_lease running = {.bytes = 256};
+    atomic_bool done = false;
+    pthread_t thread;
+    cr_assert_eq(gpu_open(&g, standin_open, 0, MIB), TD_OK);
+    cr_assert_eq(prove(), TD_OK);
+    gpu_lease_take(&g.leases, &running, NULL);
+    cr_assert_eq(pthread_create(&thread, NULL, forget_arena, &done), 0);
+    poll(NULL, 0, 100);
+    cr_expect_not(done);
+    gpu_lease_end(&g.leases, &running);
+    pthread_join(thread, NULL);
+    cr_expect_eq(g.region_count, 1);
+}
+
+/* During the second attempt, as if a proof on another lane had failed twice. */
+static bool give_up_the_kernels(void *, enum prv_stage stage, uint32_t, uint32_t)
+{
+    if (stage == PRV_STAGE_QUERY && outcome.counts.failures == 1) {
+        g.open = emulator_open;
+        unsetenv("TD_STANDIN_IDLE");
+    }
+    return true;
+}
+
+Test(gpu_faults, a_wrong_proof_of_kernels_that_are_given_up_is_no_strike)
+{
+    setenv("TD_STANDIN_IDLE", "td_split", 1);
+    cr_assert_eq(gpu_open(&g, standin_open, 0, MIB), TD_OK);
+    t.job.progress = give_up_the_kernels;
+    cr_expect(prove() == TD_OK && outcome.counts.failures == 1, "%s", outcome.text);
+}
+
+Test(gpu_faults, threads_wait_for_memory_and_for_lanes)
+{
+    struct td_pool *pool = td_pool_new(GPU_LANES + 2);
     cr_assert_eq(gpu_open(&g, emulator_open, 0, 32 * MIB), TD_OK);
     cr_assert_eq(prove(), TD_OK);
     const uint64_t bytes = outcome.peak_bytes;
-    for (uint64_t halves = 3; halves <= 5; halves += 2) { /* room for one, then for two */
+    for (uint64_t halves = 1; halves < 4 * GPU_LANES; halves = 2 * halves + 1) {
         struct tally tally = {0};
         gpu_close(&g);
-        twins_open(&g, bytes * halves / 2);
-        td_pool_run(pool, prove_beside, &tally, 8);
-        cr_expect(tally.same == 8 && tally.failures == 0);
+        twins_open(&g, bytes * (halves + 1) / 2 - 256);
+        td_pool_run(pool, prove_beside, &tally, 2 * GPU_LANES);
+        cr_expect(tally.same == 2 * GPU_LANES && tally.failures == 0);
     }
     td_pool_free(pool);
 }

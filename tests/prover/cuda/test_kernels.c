@@ -104,10 +104,10 @@ static void expect_transforms(uint32_t log, uint32_t width)
     uint64_t tables = g.port.arena, source = tables + 8 * rows;
     struct gpu_matrix m = {source + 4 * words, width, log, 2};
     twins_random(from, words);
-    gpu_upload(&g, source, from, 4 * words);
-    gpu_make_twiddles(&g, tables, log, 1, TD_KB_GENERATOR, false);
-    gpu_evaluate(&g, m, source, tables, log);
-    cr_assert(gpu_download(&g, got, m.at, 8 * words), "%s", g.text);
+    gpu_upload(&g.lane, source, from, 4 * words);
+    gpu_make_twiddles(&g.lane, tables, log, 1, TD_KB_GENERATOR, false);
+    gpu_evaluate(&g.lane, m, source, tables, log);
+    cr_assert(gpu_download(&g.lane, got, m.at, 8 * words), "%s", g.text);
     for (size_t coset = 0; coset < 2; coset++) {
         prv_ntt_table(table, log, shift, false);
         for (size_t at = 0; at < words; at += rows) {
@@ -116,9 +116,9 @@ static void expect_transforms(uint32_t log, uint32_t width)
         }
         shift = td_kb_mul(shift, prv_root_of_unity(log + 1));
     }
-    gpu_make_twiddles(&g, tables, log, 1, TD_KB_GENERATOR, true);
-    gpu_interpolate(&g, m, tables, false);
-    cr_assert(gpu_download(&g, got, m.at, 8 * words), "%s", g.text);
+    gpu_make_twiddles(&g.lane, tables, log, 1, TD_KB_GENERATOR, true);
+    gpu_interpolate(&g.lane, m, tables);
+    cr_assert(gpu_download(&g.lane, got, m.at, 8 * words), "%s", g.text);
     cr_assert(memcmp(got, from, 4 * words) == 0 && memcmp(got + words, from, 4 * words) == 0,
               "back from 2^%u rows", log);
     gpu_close(&g);
@@ -127,8 +127,8 @@ static void expect_transforms(uint32_t log, uint32_t width)
 
 Test(gpu_kernels, transforms)
 {
-    for (uint32_t log = PRV_LOG_ROWS_MIN; log <= (twins_long() ? PRV_LOG_ROWS_MAX : 18); log++)
-        expect_transforms(log, log == 18 ? 9 : 3); /* nine: all three uses of a buffer, two tiles */
+    for (uint32_t log = PRV_LOG_ROWS_MIN; log <= (twins_long() ? PRV_LOG_ROWS_MAX : 19); log++)
+        expect_transforms(log, log == 19 ? 5 : 3); /* five: two tiles */
 }
 
 static void expect_leaves(struct gpu *g, bool keccak, uint32_t width)
@@ -137,9 +137,9 @@ static void expect_leaves(struct gpu *g, bool keccak, uint32_t width)
     struct gpu_matrix m = {g->port.arena + sizeof got, width, 6, 1};
 
     twins_random(columns, 64 * width);
-    gpu_upload(g, m.at, columns, gpu_bytes(width, 6));
-    gpu_hash_leaves(g, keccak, g->port.arena, 64, (struct gpu_slice){.m = m}, 0);
-    cr_assert(gpu_download(g, got, g->port.arena, gpu_bytes(gpu_digest_words(keccak), 6)));
+    gpu_upload(&g->lane, m.at, columns, gpu_bytes(width, 6));
+    gpu_hash_leaves(&g->lane, keccak, g->port.arena, 64, (struct gpu_slice){.m = m}, 0);
+    cr_assert(gpu_download(&g->lane, got, g->port.arena, gpu_bytes(gpu_digest_words(keccak), 6)));
     for (uint32_t k = 0; k < 64; k++) {
         struct td_kb row[70];
         struct prv_digest digest;
@@ -184,9 +184,9 @@ Test(gpu_kernels, ceilings)
     struct gpu g;
     twins_open(&g, sizeof got);
     for (int adds = 0; adds < 2; adds++) {
-        GPU_RUN(&g, adds ? GPU_SUMS : GPU_PRODUCTS, (struct gpu_products){g.port.arena},
+        GPU_RUN(&g.lane, adds ? GPU_SUMS : GPU_PRODUCTS, (struct gpu_products){g.port.arena},
                 .threads = 256);
-        cr_assert(gpu_download(&g, got, g.port.arena, sizeof got), "%s", g.text);
+        cr_assert(gpu_download(&g.lane, got, g.port.arena, sizeof got), "%s", g.text);
         for (uint32_t i = 0; i < 256; i++)
             chains(&(struct gpu_products){(uintptr_t)expected}, (struct gpu_thread){.index = i},
                    adds);

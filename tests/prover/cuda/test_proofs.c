@@ -49,9 +49,7 @@ static struct gpu_plan ample_plan(const struct twins *t)
 static void expect_same(struct twins *t)
 {
     struct gpu_plan plan = ample_plan(t);
-    emulator.eager_transfers = true;
     expect_same_in(t, plan.least_bytes);
-    emulator.eager_transfers = false;
     expect_same_in(t, plan.bytes);
     twins_free(t);
 }
@@ -174,9 +172,9 @@ Test(gpu_kernels, the_hash_table_expands_to_the_cells_of_the_cpu)
     struct gpu g;
     twins_random(cells[0], (size_t)HASH_CUBE * 64);
     twins_open(&g, sizeof cells);
-    gpu_upload(&g, g.port.arena, cells, sizeof cells);
-    gpu_expand_hashes(&g, (struct gpu_matrix){g.port.arena, HASH_COLUMNS, 6, 1});
-    cr_assert(gpu_download(&g, got, g.port.arena, sizeof got), "%s", g.text);
+    gpu_upload(&g.lane, g.port.arena, cells, sizeof cells);
+    gpu_expand_hashes(&g.lane, (struct gpu_matrix){g.port.arena, HASH_COLUMNS, 6, 1});
+    cr_assert(gpu_download(&g.lane, got, g.port.arena, sizeof got), "%s", g.text);
     for (uint32_t row = 0; row < 64; row++) {
         uint32_t state[TD_P2_WIDTH];
         for (uint32_t i = 0; i < TD_P2_WIDTH; i++)
@@ -225,8 +223,8 @@ Test(gpu_kernels, the_log_expands_to_the_cells_of_the_cpu)
         cr_assert(trace.rows[c] > 0 && trace.main[c].columns == NULL, "%s", chip->name);
         size_t bytes = gpu_bytes(m.width, m.log_rows);
         uint32_t *got = malloc(bytes);
-        gpu_expand_table(&g, m, &tables, c, g.port.arena);
-        cr_assert(gpu_download(&g, got, m.at, bytes), "%s", g.text);
+        gpu_expand_table(&g.lane, m, &tables, c, g.port.arena);
+        cr_assert(gpu_download(&g.lane, got, m.at, bytes), "%s", g.text);
         cr_expect(memcmp(got, run.trace.main[c].columns, bytes) == 0, "%s", chip->name);
         free(got);
     }
@@ -234,7 +232,6 @@ Test(gpu_kernels, the_log_expands_to_the_cells_of_the_cpu)
     run_free(&run);
 }
 
-/* Its table goes into the report of `make gpu`. */
 Test(gpu_check, each_kernel_of_a_proof_is_compared)
 {
     struct gpu_verdicts v = {0};
@@ -287,7 +284,6 @@ Test(gpu_proofs, a_run_from_its_log)
     for (uint32_t c = PRV_TABLE_LINE; c < PRV_TABLE_KINDS; c++)
         cr_assert(trace.rows[c] > 0 && trace.main[c].columns == NULL, "table %u", c);
     t.trace = (struct gpu_trace){trace.main, trace.publics, &log, trace.rows, true, false};
-    emulator.eager_transfers = true;
     expect_same_in(&t, ample_plan(&t).bytes);
     twins_free(&t);
     run_free(&run);
@@ -312,18 +308,18 @@ Test(gpu_plan, profiles_of_8_16_and_24_gib)
     uint8_t segment[PRV_TABLE_COUNT];
     cr_expect_eq(gpu_arena_bytes(16384 * MIB), 13312 * MIB);
     expect_plans(circuit_machine(), PRV_SET_BASE, (uint8_t[]){19, 19, 18},
-                 (uint64_t[]){8, 23, 23, 23});
+                 (uint64_t[]){8, 27, 27, 27});
     expect_plans(circuit_machine(), PRV_SET_RECURSION, (uint8_t[]){17, 15, 16},
-                 (uint64_t[]){8, 34, 34, 34});
+                 (uint64_t[]){8, 36, 36, 36});
     expect_plans(circuit_machine(), PRV_SET_FINAL, (uint8_t[]){15, 14, 14},
-                 (uint64_t[]){23, 61, 104, 104});
+                 (uint64_t[]){23, 62, 109, 109});
     for (enum prv_riscv_table t = 0; t < PRV_TABLE_COUNT; t++)
         segment[t] = prv_fixed_log_rows(t) != PRV_ABSENT          ? prv_fixed_log_rows(t)
                      : t >= PRV_TABLE_MULMOD && t < PRV_TABLE_ALU ? 12
                      : t < PRV_TABLE_KINDS                        ? 18
                                                                   : PRV_ABSENT;
     segment[PRV_TABLE_ADDI] = segment[PRV_TABLE_WORD] = 21;
-    expect_plans(base_machine(), PRV_SET_BASE, segment, (uint64_t[]){34, 64, 86, 86});
+    expect_plans(base_machine(), PRV_SET_BASE, segment, (uint64_t[]){34, 64, 94, 94});
 }
 
 static void expect_to_fit(const struct prv_machine *machine, const struct prv_set *set,
@@ -370,7 +366,8 @@ static bool expect_to_fit_if_admitted(const uint8_t *log_rows, struct prv_riscv_
     for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
         log->tables[t].each_bytes = log->tables[prv_table_kind(t)].each_bytes;
         log->tables[t].count = prv_table_room(prv_table_kind(t), log_rows[t]);
-        log_bytes += gpu_log_bytes(&(struct gpu_trace){.log = log}, t);
+        const uint64_t own = gpu_log_bytes(&(struct gpu_trace){.log = log}, t);
+        log_bytes = own > log_bytes ? own : log_bytes;
     }
     cr_assert(prv_shape_lay_out(&shape, key.machine, key.set, log_rows));
     cr_assert(gpu_plan_init(&plan, &key, &shape, log_bytes, MIB, gpu_arena_bytes(limit)),
