@@ -10,6 +10,12 @@ PROVEN = "Proven(uint64,bytes32)"
 PROVE_GAS = 2_000_000  # it depends on the block that takes the call, so an estimate can fall short
 
 
+def receipts(l1, senders):
+    """Of all transactions so far from these accounts, which are in lower case."""
+    return [receipt for block in l1.many("eth_getBlockReceipts", ([hex(n)] for n in range(l1.height() + 1)))
+            for receipt in block if receipt["from"] in senders]
+
+
 class Settlement:
     l1: L1
     chain: str

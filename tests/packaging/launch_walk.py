@@ -16,8 +16,8 @@ from tests.lib import machines
 from tests.lib.counted import check, passed, say, skip_unless
 from tests.lib.geth_l1 import GethL1
 from tests.lib.machines import PASSWORD, commands
-from tests.lib.paths import scratch, secret
-from tests.lib.settlement import PROVEN, Settlement
+from tests.lib.paths import ROOT, scratch, secret
+from tests.lib.settlement import PROVEN, Settlement, receipts
 from tests.lib.walk import play
 from tests.packaging import podman
 from tests.packaging.hosts import HOME, Host, server_root, set_up
@@ -31,7 +31,8 @@ from tools.lib.wallet import Key
 NETWORK, L1 = "10.77.0.", "http://l1.test:8545"
 ADDRESSES = {name: f"{NETWORK}{number}"
              for number, name in enumerate(("l1", "founder", "v1", "v2", "v3", "v4", "prover"), 1)}
-USER, OWNER, PAYEE = Key(0xa11ce), Key(0xb0b).address, Key(0xca7).address
+USER, OWNER_KEY, PAYEE = Key(0xa11ce), Key(0xb0b), Key(0xca7).address
+OWNER = OWNER_KEY.address
 VARIABLES = {"OWNER": OWNER, "FEE_VAULT": OWNER, "TREASURY": USER.address, "GOVERNOR": OWNER, "GATEKEEPER": OWNER,
              "MEMBERS": ",".join(f"0x{256 + member:040x}" for member in range(12)), "CAPACITY": "640000", "LOAD": "1",
              "PROVER": ADDRESSES["prover"], "VALIDATOR": ADDRESSES["v1"], "PASSWORD": PASSWORD}
@@ -91,8 +92,13 @@ class Walk(Settlement):
 
         founder.follow([add])
         founder.shell(f'{deploy} --dry-run --load "$LOAD" --json >plan.json')
-        self.bill = json.loads((founder.home / "plan.json").read_text())["bill"]["hash"]
+        plan = json.loads((founder.home / "plan.json").read_text())
+        self.bill = plan["bill"]["hash"]
         founder.follow([deploy])
+        paid = sum(int(receipt["gasUsed"], 16) for receipt in receipts(self.l1, {deployer.lower()}))
+        told = int(re.search(r"about (\d+) million gas", (ROOT / "docs/operate/found.md").read_text())[1]) * 10**6
+        check(all(abs(gas - paid) <= paid / 10 for gas in (plan["gas"], told)),
+              f"the deployment takes {paid:,} gas; the dry run says {plan['gas']:,}, and the manual {told:,}")
         self.hash = re.search(r"^hash +(0x\w+)", founder.shell("tandem genesis check genesis.json"), re.M)[1]
         self.chain = json.loads((founder.home / "genesis.json").read_text())["l1"]["contract"]
         if not self.proves:  # at the driver's port, since geth itself cannot replace code
@@ -132,6 +138,19 @@ class Walk(Settlement):
         check("✓ workers" in self.doctor(self.v1), "and so does its doctor, though only the unit knows the job store")
         with self.v1.as_tandem():
             self.v1.follow(["tandem db backup chain.db.copy"])
+        for host in self.validators[:2]:
+            self.name_committer(host)
+
+    def name_committer(self, host):
+        self.l1.set_balance(OWNER, ETHER)
+        with host.as_tandem():
+            self.give_key(host, OWNER_KEY)
+            host.follow(["tandem validator name-committer --sender key"])
+        check(host.ask("validator report")["committer"].lower() in self.accounts, f"{host.name}'s commits are refunded")
+
+    def give_key(self, host, key):
+        host.receive(secret(self.folder / "key", f"{key.key:064x}"))
+        host.shell("chmod 600 key")
 
     def doctor(self, host):
         with host.as_tandem():
@@ -152,6 +171,7 @@ class Walk(Settlement):
             until(f"{host.name} is ready", lambda: re.search("health +ready", host.shell("tandem status | cat")))
         check(host.ask("version") == self.v1.ask("version"), "with the new release")
         self.await_signing(host)
+        self.name_committer(host)
 
     def await_reason(self, reason):
         return until(f"the next proof's reason is `{reason}`",
@@ -183,8 +203,7 @@ class Walk(Settlement):
     def withdraw(self):
         self.l1.set_balance(USER.address, 2 * ETHER)
         with self.v1.as_tandem():
-            self.v1.receive(secret(self.folder / "key", f"{USER.key:064x}"))
-            self.v1.shell("chmod 600 key")
+            self.give_key(self.v1, USER)
         self.bridge("deposit 1ether")
         self.withdrawal = self.bridge(f"withdraw 10.5ether --to {PAYEE}")["l2Transaction"]
         passed("the treasury withdraws its balance from the genesis, and half of a deposit")
@@ -209,13 +228,15 @@ class Walk(Settlement):
     def compare_bill(self):
         """All gas of the validators' accounts is either a batch's or a proof's."""
         commits = self.events(f"Committed(uint64,bytes32,{abi.BATCH})")
-        gas = {receipt["transactionHash"]: int(receipt["gasUsed"], 16)
-               for block in self.l1.many("eth_getBlockReceipts", ([hex(n)] for n in range(self.l1.height() + 1)))
-               for receipt in block if receipt["from"] in self.accounts}
-        of_batches = sum(gas.pop(tx) for tx in {log["transactionHash"] for log in commits.values()})
+        sent = receipts(self.l1, self.accounts)
+        gas = {receipt["transactionHash"]: int(receipt["gasUsed"], 16) for receipt in sent}
+        of_commits = {log["transactionHash"] for log in commits.values()}
+        forwarded = sum(one["transactionHash"] in of_commits and one["to"] != self.chain.lower() for one in sent)
+        of_batches = sum(map(gas.pop, of_commits))
         proofs = len({log["transactionHash"] for log in self.events(PROVEN).values()})
         batch, proof = of_batches / len(commits), sum(gas.values()) / proofs
-        say(f"{len(commits)} batches of {batch:,.0f} gas, and {proofs} proofs of {proof:,.0f}")
+        say(f"{len(commits)} batches of {batch:,.0f} gas, {forwarded} of them through the forwarder, "
+            f"and {proofs} proofs of {proof:,.0f}")
         for name in ("idle", "busy") if self.proves else ():
             day = self.bill[name]
             told, paid = int(day["gas"]), day["batches"] * batch + day["proofs"] * proof
