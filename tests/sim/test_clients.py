@@ -3,6 +3,7 @@
 import json
 import pathlib
 import re
+import shutil
 import sys
 import tomllib
 import unittest
@@ -184,6 +185,12 @@ class Mistakes(Scenario):
             self.assertIn(said, self.swarm(text).stderr)
         for text in command("job", "true", node="n3"), table("user", does="pay-encrypted", for_="1s"):
             self.assertIn("in the mode single: team.toml:", self.swarm(text, "--modes", "plain,single").stderr)
+
+    def test_a_swarm_without_anvil_plays_no_seed(self):
+        (build := self.dir / "build").mkdir()
+        (build / "tandem-byz").touch(0o755)
+        done = run(shutil.copy(TANDEM, build), "sim", "rollup", "--swarm", 3, cwd=self.dir, code=69)
+        self.assertEqual((done.stdout, done.stderr.count("npm's packages are missing")), ("", 1))
 
 
 class Shrinker(Scenario):

@@ -9,6 +9,7 @@
 #include "base/core/assert.h"
 #include "base/host/list.h"
 #include "common/exit_codes.h"
+#include "home/anvil.h"
 #include "home/argument.h"
 #include "testnet/network/process.h"
 #include "testnet/virtual/swarm/hunt.h"
@@ -192,6 +193,10 @@ static int run(struct command *c)
         code = FAIL(c, NODE_EXIT_NO_INPUT,
                     "no `tandem-byz` beside this program\n`make programs` builds it, and `make "
                     "install` installs both");
+    /* Once, and here: a seed has no network to fetch it from. */
+    char why[NODE_ANVIL_WHY_BYTES];
+    if (code == NODE_EXIT_OK && !c->prints && !node_anvil_provide(s->err, why))
+        code = FAIL(c, NODE_EXIT_UNAVAILABLE, "no L1: %s", why);
     if (code == NODE_EXIT_OK && c->with != NULL)
         code = rehearse(c);
     if (code != NODE_EXIT_OK || !c->prints)
