@@ -445,6 +445,46 @@ Test(replica_start, a_node_that_was_cut_off_does_not_sign_beside_its_replacement
     cr_expect_eq(so_view(&s).mode, BFT_MODE_PASSIVE);
 }
 
+static uint64_t later_stake;
+
+static void changes_its_stake(struct bft_config *cfg)
+{
+    struct bft_validator members[4];
+    memcpy(members, s.c.sets[0].v, sizeof members);
+    members[bft_set_find(&s.c.sets[0], &s.c.node[0].addr)].stake = later_stake;
+    cr_assert_eq(bft_set_init(&s.c.sets[1], 1, members, 4, BFT_SIGNERS_MAX), TD_OK);
+    cfg->schedule_count = 2;
+    cfg->sole_waits = true;
+}
+
+/* The only member that it hears lies.  A quorum that started again would wait by [P-10.9]. */
+Test(replica_start, one_liar_does_not_stop_a_member_that_is_a_quorum)
+{
+    static const struct {
+        uint64_t stake;
+        enum bft_mode mode;
+    } cases[] = {{2, BFT_MODE_STARTING}, {100000, BFT_MODE_ACTIVE}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct bft_msg m;
+        later_stake = cases[i].stake;
+        so_free(&s);
+        so_init(&s, changes_its_stake);
+        so_blocks(&s, 63);
+        for (uint32_t peer = 2; peer < 4; peer++) { /* connected anew, and not heard yet */
+            cl_event(&s.c, 0, &(struct bft_event){.kind = BFT_EV_PEER_DOWN, .peer = peer});
+            cl_event(&s.c, 0,
+                     &(struct bft_event){
+                         .kind = BFT_EV_PEER_UP, .peer = peer, .u.peer_addr = s.c.node[peer].addr});
+        }
+        const struct bft_signed later = own_vote(1, 3, 7);
+        status_with(&m, &later)->epoch = 1;
+        cr_assert_eq(cl_give_verified(&s.c, 0, 1, &m), BFT_OK);
+        so_block(&s);
+        cr_assert_eq(so_view(&s).epoch, 1);
+        cr_expect_eq(so_view(&s).mode, cases[i].mode, "case %zu", i);
+    }
+}
+
 /* A Status waits behind the blocks that end the epoch.  On its arrival the next set was unknown, so
  * the votes it listed were removed; its empty list must not pass for "this key signed nothing". */
 Test(replica_start, a_status_that_could_not_be_verified_does_not_count_later)
