@@ -209,6 +209,8 @@ static enum td_error find_object(struct node_token *t, CK_OBJECT_CLASS class, CK
     wanted[1] = (CK_ATTRIBUTE){CKA_ID, t->id, t->id_len};
     if (rv == CKR_OK && count == 0 && t->id_len > 0)
         rv = search(t, found, &count, wanted, 2);
+    if (rv == CKR_USER_NOT_LOGGED_IN) /* some tokens show not even a public key before */
+        return fail(t, TD_E_NOTFOUND, "the token shows no %s key without a login", kind);
     if (rv != CKR_OK)
         return fail_call(t, "C_FindObjects", rv);
     if (count == 0)
@@ -247,6 +249,8 @@ static enum td_error read_public_key(struct node_token *t)
     if (err != TD_OK)
         return err;
     const CK_RV rv = t->module->C_GetAttributeValue(t->session, object, &value, 1);
+    if (rv == CKR_USER_NOT_LOGGED_IN)
+        return fail(t, TD_E_NOTFOUND, "the token gives no public key without a login");
     if (rv != CKR_OK && rv != CKR_BUFFER_TOO_SMALL && rv != CKR_ATTRIBUTE_TYPE_INVALID)
         return fail_call(t, "C_GetAttributeValue", rv);
     /* The standard wraps the point in an octet string, and some modules do not. */

@@ -10,6 +10,7 @@
  *     a  it appears only when the slots are counted
  *     d  the device is lost at the first signature, until the module is initialized again
  *     n  it has no PIN                 x  it describes the curve by explicit parameters
+ *     u  no search before a login      v  no values before a login
  *
  * Each login adds a dot to the file $TOKEN_LOGINS, and each closed session a dash. */
 #define _POSIX_C_SOURCE 200809L
@@ -75,10 +76,26 @@ static CK_RV describe(CK_SLOT_ID slot, CK_TOKEN_INFO *out)
     return rv;
 }
 
+static bool is_logged_in(CK_SESSION_HANDLE session)
+{
+    CK_SESSION_INFO info;
+    return real->C_GetSessionInfo(session, &info) == CKR_OK &&
+           (info.state == CKS_RO_USER_FUNCTIONS || info.state == CKS_RW_USER_FUNCTIONS);
+}
+
+static CK_RV begin_search(CK_SESSION_HANDLE session, CK_ATTRIBUTE *wanted, CK_ULONG count)
+{
+    if (fault() == 'u' && !is_logged_in(session))
+        return CKR_USER_NOT_LOGGED_IN;
+    return real->C_FindObjectsInit(session, wanted, count);
+}
+
 /* Explicit parameters take some 200 bytes. */
 static CK_RV read_values(CK_SESSION_HANDLE session, CK_OBJECT_HANDLE object, CK_ATTRIBUTE *values,
                          CK_ULONG count)
 {
+    if (fault() == 'v' && !is_logged_in(session))
+        return CKR_USER_NOT_LOGGED_IN;
     for (CK_ULONG i = 0; i < count; i++)
         if (values[i].type == CKA_EC_PARAMS && fault() == 'x')
             return CKR_BUFFER_TOO_SMALL;
@@ -147,6 +164,7 @@ CK_RV C_GetFunctionList(CK_FUNCTION_LIST **out)
     own.C_GetSlotList = list_slots;
     own.C_GetTokenInfo = describe;
     own.C_GetAttributeValue = read_values;
+    own.C_FindObjectsInit = begin_search;
     own.C_Login = log_in;
     own.C_Sign = sign;
     *out = &own;

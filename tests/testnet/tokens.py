@@ -31,6 +31,8 @@ HABITS = (("only read-write", (), "AWS CloudHSM with SDK 5"),
           ("device lost", (), "a module that connects to its device only at its start"),
           ("no PIN", (), "a token that needs no login"),
           ("xplicit", (), "a curve that is stored by its parameters, as the standard allows"),
+          ("unsearchable", (), "a token that refuses every search before the login"),
+          ("valueless", (), "a token that finds a public key before the login, but does not give it"),
           ("", ("--always-auth",), "the signature key of a PIV card"))
 
 
