@@ -371,6 +371,8 @@ class Pool(Case):
         self.assertEqual(self.l1.balance(SINK), 2 * ETHER)
 
     def test_a_refused_redemption_remembers_what_was_taken_back(self):
+        self.l1("anvil_setBlockTimestampInterval", 0)  # the allowance must not refill
+        self.addCleanup(self.l1, "anvil_removeBlockTimestampInterval")
         self.create()
         self.tandem("pool", "deposit", self.pool, "5ether", sender=ALICE)
         self.l1.send(self.owner, self.pool, calldata("deposit()"), 4 * ETHER)  # more than the allowance has left
