@@ -11,7 +11,8 @@ static const char USAGE[] =
     "  --status               only say what comes next\n"
     "  --request INDEX        end when this request is settled; else when all that wait now are\n"
     "  --sender FILE          keystore or hex key that pays; else [l1] keystore\n"
-    "  --beneficiary ADDRESS  gets the reward for the proofs; else the sender\n"
+    "  --beneficiary ADDRESS  gets the reward for the proofs; else [l1] beneficiary, or the "
+    "sender\n"
     "  --no-worker            leave proving to the workers of the job store\n"
     "  --l1 URL               a node of L1; else [l1] endpoints\n\n"
     "Interrupted, it goes on when it is run again.";

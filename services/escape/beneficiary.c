@@ -1,9 +1,18 @@
 #include "services/escape/beneficiary.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/core/hex.h"
 #include "l1/calls/loss.h"
+
+bool node_beneficiary_read(struct td_addr *out, const struct node_config *options)
+{
+    const char *text = node_config_text(options, NODE_OPT_L1_BENEFICIARY);
+    *out = (struct td_addr){};
+    return text[0] == '\0' ||
+           (td_addr_parse(out, text, strlen(text)) == TD_OK && !td_addr_is_zero(out));
+}
 
 enum td_error node_beneficiary_check(const struct node_l1_at *at, const struct node_genesis *g,
                                      const struct td_addr *beneficiary,

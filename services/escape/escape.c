@@ -371,7 +371,12 @@ static pid_t start_worker(const struct node_cli *cli)
 static int open_account(struct escape *e)
 {
     char why[NODE_BENEFICIARY_TEXT_BYTES];
+    const bool is_flag = !td_addr_is_zero(&e->o.beneficiary);
+    if (!is_flag && !node_beneficiary_read(&e->o.beneficiary, &e->o.cli->config))
+        return FAIL(e, NODE_EXIT_CONFIG, NODE_BENEFICIARY_RULE);
     const enum td_error err = node_beneficiary_check(&e->l1, &e->genesis, &e->o.beneficiary, why);
+    if (err == TD_E_RANGE && !is_flag)
+        return FAIL(e, NODE_EXIT_CONFIG, "l1.beneficiary: %s", why);
     if (err != TD_OK)
         return err == TD_E_RANGE ? FAIL(e, NODE_EXIT_USAGE, "--beneficiary: %s", why)
                                  : FAIL(e, NODE_EXIT_UNAVAILABLE, "L1: %s", l1_rpc_why(e->l1.rpc));

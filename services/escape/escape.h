@@ -14,7 +14,7 @@ struct node_escape_options {
     const char *sender; /* key file of the account that pays; NULL: l1.keystore */
     bool has_request;   /* false: all that L1 has at the start */
     uint64_t request;
-    struct td_addr beneficiary; /* of the proofs; zero: the account that pays */
+    struct td_addr beneficiary; /* of the proofs; zero: l1.beneficiary, else the sender */
     bool status;                /* only say what comes next */
     bool own_worker;            /* run `tandem prover work` beside this process */
 };

@@ -300,14 +300,9 @@ int node_settle_step(struct settle *s)
 
 static int read_options(struct settle *s)
 {
-    const char *beneficiary = node_config_text(s->config.options, NODE_OPT_L1_BENEFICIARY);
     struct node_l1_fetch *fetch;
-    if (beneficiary[0] != '\0' &&
-        (td_addr_parse(&s->beneficiary, beneficiary, strlen(beneficiary)) != TD_OK ||
-         td_addr_is_zero(&s->beneficiary)))
-        return prover_fail(&s->c, NODE_EXIT_CONFIG,
-                           "l1.beneficiary: not an address, or its checksum is wrong; leave it "
-                           "empty for the account of l1.keystore");
+    if (!node_beneficiary_read(&s->beneficiary, s->config.options))
+        return prover_fail(&s->c, NODE_EXIT_CONFIG, NODE_BENEFICIARY_RULE);
     if (node_da_collector_new(&s->validium.collector, s->config.options) != TD_OK)
         return prover_fail(&s->c, NODE_EXIT_CONFIG, NODE_DA_MEMBERS_RULE);
     s->budget.daily_gwei =

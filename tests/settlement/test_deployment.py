@@ -504,7 +504,8 @@ class NewChain(Case):
 
     def check_a_beneficiary_must_be_able_to_claim(self, home: pathlib.Path, genesis: pathlib.Path) -> None:
         run(TANDEM, "init", "--home", home, "--genesis", genesis)
-        for *words, code in ("settle", "--prover.mode=off", "--l1.beneficiary", 78), ("escape", "--beneficiary", 64):
+        for *words, code in (("settle", "--prover.mode=off", "--l1.beneficiary", 78), ("escape", "--beneficiary", 64),
+                             ("escape", "--l1.beneficiary", 78)):
             self.assertIn("is the bridge on L1, and could never claim",
                           self.tandem(*words, self.at["bridge"], home=home, code=code))
 
