@@ -29,14 +29,21 @@ static bool check_transaction(struct l1_session *s, struct td_bytes raw)
     struct exec_tx tx;
     if (td_mem_arena_new(&arena, EXEC_TX_ARENA_BYTES(raw.len)) != TD_OK)
         return session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
-    const enum exec_tx_verdict verdict = exec_tx_decode(&tx, &arena, raw, s->chain_id);
+    enum exec_tx_verdict verdict = exec_tx_decode(&tx, &arena, raw, s->chain_id);
+    if (verdict == EXEC_TX_OK)
+        verdict = exec_tx_check_uncapped(&tx, s->chain_id, EXEC_VERSION_MAX);
+    /* Under release 0.1's contract, which has no bridge, only the block limits the gas. */
+    if (verdict == EXEC_TX_OK && tx.gas_limit > EXEC_TX_GAS_MAX && !td_addr_is_zero(&s->contract))
+        verdict = EXEC_TX_GAS_CAP;
+    if (verdict == EXEC_TX_OK)
+        verdict = exec_tx_recover(&tx);
     td_mem_arena_free(&arena);
     if (verdict != EXEC_TX_OK)
-        return session_fail(
-            s, NODE_EXIT_USAGE,
-            "that is no signed transaction of this chain: %s\nMake one with `cast mktx` "
-            "or a wallet's eth_signTransaction",
-            exec_tx_verdict_text(verdict));
+        return session_fail(s, NODE_EXIT_USAGE,
+                            "that is no signed transaction that this chain could run: %s\nMake one "
+                            "with `cast mktx` "
+                            "or a wallet's eth_signTransaction",
+                            exec_tx_verdict_text(verdict));
     if (node_loss_by_replay(&tx) && !s->development)
         return session_fail(s, NODE_EXIT_CHECK_FAILED, NODE_LOSS_BY_REPLAY);
     return tx.is_create || bridge_check_call(s, &tx.to, !exec_u256_is_zero(&tx.value), tx.data);

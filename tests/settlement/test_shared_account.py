@@ -142,6 +142,20 @@ class SharedAccount(Case):
         done = run(*words).json()
         self.assertEqual((done.get("resumed"), self.requests()), (done["l1Transaction"], before + 1))
 
+    def test_a_transaction_that_can_never_run_is_not_forced(self) -> None:
+        self.l1("evm_setAutomine", True)
+        self.addCleanup(self.l1, "evm_setAutomine", False)
+        before, signed = self.requests(), Key(DEV_KEYS[1]).signed
+        for raw, why in ((signed(unsigned(0, DEPLOYER, 1, gas=30_000_000)), "gas limit too high"),
+                         (signed(unsigned(0, DEPLOYER, 1, gas=20_000)), "intrinsic gas"),
+                         (signed(unsigned(0, DEPLOYER, 1, tip=2, cap=1)), "higher than max fee"),
+                         (signed(unsigned(0, DEPLOYER, 1, chain=1)), "chain id"),
+                         (signed(unsigned(0, DEPLOYER, 1))[:-64] + "ff" * 32, "")):
+            said = run(TANDEM, "force", raw, "--no-wait", "--home", self.home, "--sender", self.net / "l1/deployer",
+                       "--l1", self.l1.url, "--l1.confirmations", "latest", code=64).stderr
+            self.assertRegex(said, f"could run: .*{why}")
+        self.assertEqual(self.requests(), before)
+
     def test_a_deposit_whose_result_was_lost_is_named_and_repeated_only_on_request(self):
         before = self.requests()
         self.assertEqual(self.deposit_at_once(lost=True), "")

@@ -3,6 +3,7 @@ import {
   type Address,
   type Hash,
   type Hex,
+  type TransactionSerialized,
   encodeFunctionData,
   encodePacked,
   erc20Abi,
@@ -18,6 +19,7 @@ import { TandemError } from "./errors.js";
 import { type RecipientOptions, checkCall, checkExistsThere, checkNotForeign, checkOwned } from "./loss.js";
 import { checkEscape } from "./risks.js";
 import { type Call, type SendOptions, MAX_FEE, accountOf, estimate, isContract, recipientOf, sendFor } from "./send.js";
+import { GAS_MAX, checkCanRun } from "./signed.js";
 import {
   type Asset,
   type TokenOptions,
@@ -40,8 +42,7 @@ export const Kind = { call: 0, signed: 1, spend: 2, refundable: 3 } as const;
 type Shape = { kind: number; gas: bigint; bytes: number; count?: bigint };
 
 const GWEI = 10n ** 9n,
-  TRANSFER_GAS = 21_000n,
-  GAS_MAX = 2n ** 24n;
+  TRANSFER_GAS = 21_000n;
 // The bridge's own requests, with upper bounds on their data.
 const BRIDGE_REQUESTS = {
   CREATION_GAS: { kind: Kind.spend, bytes: 16_384, count: 2n },
@@ -208,5 +209,6 @@ export async function forceTransaction(
   if (!r || (chainId === undefined ? to : chainId !== client.chain.id))
     throw new TandemError(`That is no signed transaction of chain ${client.chain.id}.`);
   if (to) await checkCall(client, { to, value, data: input });
+  await checkCanRun(data as TransactionSerialized);
   return submit(client, Kind.signed, 0n, { to: zeroAddress, data }, parameters);
 }
