@@ -231,6 +231,11 @@ static int enclose(struct encrypting *e, FILE *out, const struct td_secp *secp, 
     const int code = check_loss(e, &tx);
     if (code != NODE_EXIT_OK)
         return code;
+    /* The plaintext's id is all that confirms the node's, for which the envelope is signed. */
+    if (!tx.has_chain_id && !node_http_is_loopback(e->url))
+        return node_cli_fail(&e->cli, e->err, NODE_EXIT_USAGE,
+                             "a remote node could have the envelope signed for another chain\n"
+                             "Sign the transaction with the chain's id");
     if (td_addr_eq(&tx.sender, &e->payer) && tx.nonce != e->nonce + 1u)
         return node_cli_fail(&e->cli, e->err, NODE_EXIT_CHECK_FAILED,
                              "the envelope takes nonce %" PRIu64

@@ -51,6 +51,8 @@ static void serve_settings(const struct run *r, struct node_http_request *q)
         run_json_list(r, NODE_OPT_PORTAL_DESTINATIONS), "tokens",
         run_json_list(r, NODE_OPT_PORTAL_TOKENS), "development", r->o.genesis->development,
         "mockProofs", r->settling.mock_proofs, "logo", r->o.page_files.logo);
+    (void)json_object_set_new(settings, "chainId",
+                              json_integer((json_int_t)r->o.genesis->chain_id));
     for (size_t i = 0; i < sizeof OPTIONAL / sizeof OPTIONAL[0]; i++) {
         const char *text = node_config_text(config, OPTIONAL[i].option);
         if (text[0] != '\0')

@@ -81,7 +81,8 @@ class Serving(unittest.TestCase):
         node.until("it serves", net.node_status)
         self.assertEqual(json.loads(net.page("/portal.json")[1]), {
             "rpc": str(net.l2), "l1Rpc": "", "destinations": ['a"b', "c"], "tokens": [], "development": True,
-            "mockProofs": False, "explorer": net.ops + "/#", "fillers": [net.ops]})
+            "mockProofs": False, "explorer": net.ops + "/#", "fillers": [net.ops],
+            "chainId": int(net.l2("eth_chainId"), 16)})
         self.assertRegex(str(net.page("/portal")), "503.*make portal")
         (self.folder / "portal.html").write_text("<p>")
         self.assertEqual(net.page("/portal"), (200, "<p>"))

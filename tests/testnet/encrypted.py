@@ -127,6 +127,15 @@ class Encrypted(unittest.TestCase):
             encrypt("0x" + "d2" * 20, node.url, 0)
         self.assertEqual(asked, asked[:1] * 4)
 
+    def test_a_remote_node_does_not_choose_the_chain_of_an_envelope(self) -> None:
+        creation = "0xf8518085174876e800830186a08080801b" + ("a0" + "22" * 32) * 2  # without a chain id
+        with Endpoint(self.net.l2.url, lambda method, _: {"eth_chainId": {"result": "0x1"}}.get(method)) as node:
+            remote = node.url.replace("127.0.0.1", "0.0.0.0")  # no loopback address, and yet this machine
+            for raw, why in (self.signed(5, 0), "invalid chain id"), (creation, "signed for another chain"):
+                self.assertIn(why, run(BINARY, "encrypt", raw, "--sender", self.net.accounts[4].file, "--rpc", remote,
+                                       "--keys", self.rpc("tandem_getEnvelopeKeys")["hash"], "--home",
+                                       self.net.folder / "none", code=64).stderr)
+
     def test_without_its_key_a_validator_warns_until_told_to_replace_it(self):
         keys = self.rpc("tandem_getEnvelopeKeys")
         self.net.stop("processes", 3)

@@ -287,6 +287,7 @@ class FastWalk(Visit):
     def arrive(self) -> None:
         a = self.a
         self.project.run("node", "src/offers.mjs")
+        self.project.run("node", "src/signing.mjs")
         passed("the package left out fillers that are slow or broken, and chose the cheapest offer")
         a.await_l1("the relayer announces the second chain", a.reaches_other)
         a.stop("services", RELAYER)

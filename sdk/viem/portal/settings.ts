@@ -6,6 +6,7 @@ import { type Account, type Address, type Chain, isAddress } from "viem";
 export type Settings = Partial<Record<keyof typeof FORMS, string>> & {
   rpc: string;
   l1Rpc: string;
+  chainId?: number;
   destinations: string[];
   tokens: Address[];
   fillers?: string[];
@@ -69,7 +70,7 @@ export async function loadSite(): Promise<Site> {
   const destinations = settings.destinations.map((url) => urlOf("destinations", url)),
     fillers = (settings.fillers ?? []).map((url) => urlOf("fillers", url));
   allowOnly([rpc, l1Rpc, ...destinations, ...fillers]);
-  const chain: Chain = await fetchChain(rpc, undefined, { trusted: true });
+  const chain: Chain = await fetchChain(rpc, undefined, { trusted: true, chainId: settings.chainId });
   if (settings.explorer && walletsAccept(settings.explorer))
     chain.blockExplorers = { default: { name: "Explorer", url: settings.explorer } };
   return { ...settings, rpc, l1Rpc, destinations, fillers, chain, hasBridge: Boolean(l1Rpc && chain.sourceId) };

@@ -1,6 +1,6 @@
 import { type Address, type Chain, createClient, http } from "viem";
 import { getCode } from "viem/actions";
-import { MULTICALL3, isLoopback } from "./contracts.js";
+import { MULTICALL3, checkNamedId, isLoopback, refuseToSign } from "./contracts.js";
 import { formatters } from "./formatters.js";
 import { GAS_PRICE_ORACLE, withAdvice } from "./op-stack.js";
 import { rpc } from "./rpc.js";
@@ -80,12 +80,12 @@ export function defineL1(id: number, rpc: string): Chain {
 
 /**
  * The chain that a node serves. Without `contract`, only a node on loopback names that, or one that is `trusted`, as
- * by a page that its own operator serves.
+ * by a page that its own operator serves. With any other node, nothing is signed unless `chainId` confirms its id.
  */
 export async function fetchChain(
   url: string,
   contract?: Address,
-  { trusted }: { trusted?: boolean } = {},
+  { trusted, chainId }: { trusted?: boolean; chainId?: number } = {},
 ): Promise<TandemChain> {
   const node = createClient({ transport: http(url) });
   const [status, l1, oracle, multicall3] = await Promise.all([
@@ -95,17 +95,21 @@ export async function fetchChain(
     getCode(node, { address: MULTICALL3 }),
   ]);
   const id = Number(status.chainId),
-    sourceId = l1 ? Number(l1.l1ChainId) : undefined;
-  return defineTandemChain({
+    sourceId = l1 ? Number(l1.l1ChainId) : undefined,
+    isOwn = trusted ?? isLoopback(url);
+  checkNamedId(id, chainId);
+  const chain = defineTandemChain({
     id,
     name: status.chain || `Chain ${id}`,
     rpc: url,
     sourceId,
-    contract: contract ?? ((trusted ?? isLoopback(url)) ? l1?.chain : undefined),
+    contract: contract ?? (isOwn ? l1?.chain : undefined),
     trusted,
     gasPriceOracle: oracle !== undefined,
     multicall3: multicall3 !== undefined,
   });
+  // So viem's own actions refuse too, whichever client has this chain.
+  return isOwn || chainId !== undefined ? chain : { ...chain, serializers: { transaction: refuseToSign } };
 }
 
 /** The same chain at /encrypted, where the node reads each transaction, encrypts it and pays for the envelope. */

@@ -8,14 +8,17 @@ import {
   type PublicActions,
   type Transport,
   type WalletActions,
+  createClient,
   createWalletClient,
   custom,
   http,
   publicActions,
 } from "viem";
+import { readContract } from "viem/actions";
+import { chainAbi } from "./abi.js";
 import * as actions from "./actions.js";
 import { type TandemChain, defineL1, fetchChain, withSettings, withoutFormatters } from "./chains.js";
-import type { ChainClient } from "./contracts.js";
+import { type ChainClient, checkNamedId, isIdInDoubt, refuseToSign } from "./contracts.js";
 import { TandemError } from "./errors.js";
 import { formatters } from "./formatters.js";
 import type { TandemRpcSchema } from "./rpc.js";
@@ -53,6 +56,8 @@ export type TandemClient<A extends Account | undefined = Account> = Pick<
   TandemActions & { l1: FullClient<Chain, A> };
 export type ConnectParameters<A> = ({ rpc: string } | { chain: Chain }) & {
   contract?: Address;
+  /** The chain's id. To sign with a remote `rpc`, give this, or `contract` and `l1Rpc`. */
+  chainId?: number;
   /** As for `defineTandemChain`. */
   trusted?: boolean;
   /** Only the bridge needs it. */
@@ -63,6 +68,31 @@ export type ConnectParameters<A> = ({ rpc: string } | { chain: Chain }) & {
   /** With `false`, the quantities in `tandem` and `mint` stay in hex, as in release 0.3, whatever their types say. */
   formatters?: boolean;
 };
+
+/** The id as the chain's contract on L1 has it. A client without an account reads on while L1 does not tell. */
+async function idOnL1(chain: Chain, { l1Rpc, account }: ConnectParameters<unknown>): Promise<number | undefined> {
+  const pin = chain.contracts?.tandem,
+    address = pin && ("address" in pin ? pin : pin[chain.sourceId ?? 0])?.address;
+  if (!address || !l1Rpc) return undefined;
+  const l1 = createClient({ transport: http(l1Rpc), ccipRead: false });
+  try {
+    const id = Number(await readContract(l1, { address, abi: chainAbi, functionName: "chainId" }));
+    if (id === 0) throw new Error("The chain has not started yet.");
+    return id;
+  } catch (error) {
+    if (!account) return undefined;
+    throw new TandemError(`L1 does not tell the id of the chain ${address}. Check both, or give \`chainId\`.`, undefined, error);
+  }
+}
+
+/** Ends the doubt about an id that a remote node has named, if the parameters allow it. */
+async function withCheckedId(chain: Chain, parameters: ConnectParameters<unknown>): Promise<Chain> {
+  checkNamedId(chain.id, parameters.chainId);
+  if (!isIdInDoubt(chain)) return chain;
+  const id = parameters.trusted ? chain.id : (parameters.chainId ?? (await idOnL1(chain, parameters)));
+  checkNamedId(chain.id, id);
+  return id === undefined ? chain : { ...chain, serializers: undefined };
+}
 
 /** A client with viem's public and wallet actions and Tandem's. With `chain`, connecting asks no node. */
 export async function connect<A extends Account | Address | undefined = undefined>(
@@ -76,7 +106,7 @@ export async function connect<A extends Account | Address | undefined = undefine
       "chain" in parameters
         ? withSettings({ formatters, ...parameters.chain }, { contract, trusted })
         : await fetchChain(parameters.rpc, contract, { trusted }),
-    chain = parameters.formatters === false ? withoutFormatters(known) : known;
+    chain = await withCheckedId(parameters.formatters === false ? withoutFormatters(known) : known, parameters);
   // With CCIP-Read, any token could have the client fetch a URL.
   const clientOf = (
     chain: Chain,
@@ -87,5 +117,10 @@ export async function connect<A extends Account | Address | undefined = undefine
     { retryCount: 0 },
   );
   const l1 = clientOf(defineL1(chain.sourceId ?? 0, l1Rpc), l1Rpc && chain.sourceId ? undefined : missing);
-  return clientOf(chain).extend(tandemActions({ l1 })) as never;
+  // An authorization of EIP-7702 has the id too, but no serializer.
+  const refuse = async () => refuseToSign(),
+    refusals = isIdInDoubt(chain) ? { prepareAuthorization: refuse, signAuthorization: refuse } : {};
+  return clientOf(chain)
+    .extend(tandemActions({ l1 }))
+    .extend(() => refusals) as never;
 }

@@ -59,6 +59,23 @@ export function isTrusted(client: ChainClient): boolean {
   return (custom?.trusted === undefined && sourceId === undefined && !contracts?.tandem) || hasOwnNode(client);
 }
 
+/** A remote node could name the id of Ethereum or of another rollup, and publish there what it is sent. */
+export function refuseToSign(): never {
+  throw new TandemError(
+    "A remote node is not trusted to name the chain's id, so nothing is signed. Give `chainId`, or `contract` and `l1Rpc`.",
+  );
+}
+
+export const isIdInDoubt = (chain: Chain): boolean => chain.serializers?.transaction === refuseToSign;
+
+export function checkMaySign(chain: Chain): void {
+  if (isIdInDoubt(chain)) refuseToSign();
+}
+
+export function checkNamedId(named: number, known = named): void {
+  if (named !== known) throw new TandemError(`The node serves chain ${named}, and not chain ${known}.`);
+}
+
 async function find(client: BridgeClient): Promise<Contracts> {
   const {
       l1,

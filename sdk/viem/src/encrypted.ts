@@ -21,13 +21,14 @@ import {
   getTransactionReceipt,
   sendRawTransaction,
 } from "viem/actions";
-import { type ChainClient, hasOwnNode } from "./contracts.js";
+import { type ChainClient, checkMaySign, hasOwnNode } from "./contracts.js";
 import { type KeyList, encrypt, envelopeBytes, listHash } from "./envelope.js";
 import { TandemError } from "./errors.js";
 import { PATIENCE_MS } from "./follow.js";
 import { checkCall } from "./loss.js";
 import { rpc } from "./rpc.js";
 import { type Call, type SendOptions, accountOf, checkGasCost, nextNonce } from "./send.js";
+import { checkCanRun, intrinsicGas } from "./signed.js";
 import { type Noting, once } from "./unreported.js";
 import { afterOwnWrites, inTurn, lagOf, remember, sleep, takeTurn } from "./writes.js";
 
@@ -60,9 +61,6 @@ const max = (a: bigint, b: bigint) => (a > b ? a : b);
 /** The bits below the two most significant ones. */
 const lowBits = (value: bigint) => ((1n << BigInt(value.toString(2).length)) - 1n) >> 2n;
 const roundDown = (value: bigint) => value & ~lowBits(value);
-
-/** By EIP-7623's floor, which no call's ordinary price exceeds. */
-const intrinsicGas = (data: Hex = "0x") => hexToBytes(data).reduce((gas, byte) => gas + (byte ? 40n : 10n), 21_000n);
 
 function signerOf(client: ChainClient): LocalAccount {
   const account = accountOf(client);
@@ -106,6 +104,7 @@ export async function encryptTransaction(
       "A remote node could name keys of its own. Give `keys`, the hash from getEnvelopeKeys of a node that you trust.",
     );
   }
+  checkMaySign(client.chain);
   const serializedTransaction = parameters.serializedTransaction as TransactionSerialized,
     tx = parseTransaction(serializedTransaction),
     plaintext = hexToBytes(serializedTransaction);
@@ -129,6 +128,7 @@ export async function encryptTransaction(
   need(tx.chainId === chainId && tx.r !== undefined, `a signature for chain ${chainId}`);
   need(plaintext.length <= PADDED_MAX - 2, `a size of at most ${PADDED_MAX - 2} bytes`);
   need(limit >= 21_000n && limit <= gasMax, `a gas limit from 21000 to ${gasMax}`);
+  await checkCanRun(serializedTransaction);
   need(tip >= offer.backlogTip, `a priority fee per gas of at least ${offer.backlogTip} wei`);
   need(cap >= feeMin, `a max fee per gas of at least ${feeMin} wei`);
   need(
@@ -198,7 +198,7 @@ async function sendInEnvelope(client: ChainClient, parameters: EncryptedCall & N
     const { lastHeight = offer.lastHeight } = parameters,
       maxFeePerGas = 2n * offer.baseFeeNext + tip + 1n;
     // What execution would skip must not be paid for and revealed.
-    const intrinsic = intrinsicGas(data);
+    const intrinsic = intrinsicGas({ to, data });
     if (gas < intrinsic) throw new TandemError(`This transaction needs a gas limit of at least ${intrinsic}.`);
     const fields = { chainId: client.chain.id, to, data, value, gas, nonce, maxFeePerGas, maxPriorityFeePerGas: tip };
     onStep?.({ name: "encrypted transaction" });
@@ -232,6 +232,7 @@ async function sendInEnvelope(client: ChainClient, parameters: EncryptedCall & N
  */
 export async function sendEncryptedTransaction(client: ChainClient, parameters: EncryptedCall): Promise<Hash> {
   const { address } = signerOf(client);
+  checkMaySign(client.chain);
   return inTurn(client, "sender", address, async () => {
     await settledNonce(client, address); // before the payer's turn, for which other accounts wait
     return once(client, address, "encrypted transaction", parameters, (call) => sendInEnvelope(client, call));

@@ -14,7 +14,7 @@ import {
   zeroAddress,
 } from "viem";
 import { estimateGas, getCode, getTransactionCount, sendTransaction } from "viem/actions";
-import { type ChainClient, isTrusted } from "./contracts.js";
+import { type ChainClient, checkMaySign, isTrusted } from "./contracts.js";
 import { NotInBlockError, TandemError, decodeRevert } from "./errors.js";
 import { followTransaction } from "./follow.js";
 import { type Noting, type Routed, isShown, once, unreported } from "./unreported.js";
@@ -162,6 +162,7 @@ export async function sendNow(
   options: SendOptions & Noting,
   spareGas = 0n,
 ): Promise<Hash> {
+  checkMaySign(client.chain);
   // The inbox's gas depends on the block that takes the call: behind others' requests it may fill two more slots.
   // An unknown price is taken to be high: the balance must cover the limit, but unused gas is refunded.
   const { onStep, note } = options,

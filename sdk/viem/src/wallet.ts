@@ -1,6 +1,7 @@
 // Browser wallets, which are on one chain at a time.
 import { type Chain, type Client, type EIP1193Provider, type Transport, createClient, custom, http, toHex } from "viem";
 import { addChain, getBlock, getChainId, switchChain } from "viem/actions";
+import { checkMaySign } from "./contracts.js";
 import { TandemError } from "./errors.js";
 import { plainName } from "./tokens.js";
 
@@ -47,6 +48,7 @@ async function readsSameChain(wallet: Client, chain: Chain): Promise<boolean> {
 
 /** Switches the wallet to the chain, which is added first if the wallet lacks it or has another with its id (EIP-3085). */
 export async function selectChain(provider: EIP1193Provider, chain: Chain): Promise<void> {
+  checkMaySign(chain);
   const wallet = createClient({ transport: custom(provider, { retryCount: 0 }) }),
     [url = ""] = chain.rpcUrls.default.http;
   const selected = async () => (await getChainId(wallet)) === chain.id;

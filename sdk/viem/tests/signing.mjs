@@ -1,0 +1,106 @@
+// What is signed for a node that names a chain's id, and which signed transactions are paid for. It needs no chain.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { connect, fetchChain } from "@tandem/viem";
+import { createWalletClient, http, pad, parseTransaction, serializeTransaction, toFunctionSelector, toHex } from "viem";
+import { generatePrivateKey, privateKeyToAccount } from "viem/accounts";
+
+const ID = 271828,
+  CURVE_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n,
+  [contract, to] = ["22", "d1"].map((byte) => "0x" + byte.repeat(20)),
+  account = privateKeyToAccount(generatePrivateKey()),
+  signedFor = [];
+let named = 1;
+
+function answer(path, method, [first] = []) {
+  if (path === "/l1" && method === "eth_call")
+    return pad(first.data === toFunctionSelector("chainId()") ? toHex(ID) : contract);
+  if (path === "/l1") return { eth_chainId: "0x1", eth_getCode: first === contract ? "0x60" : "0x" }[method];
+  if (method === "eth_sendRawTransaction") signedFor.push(parseTransaction(first).chainId);
+  return {
+    tandem_status: { chainId: toHex(named), volition: { open: true, members: [to], quorum: "0x1" } },
+    tandem_l1Contracts: { l1ChainId: "0x1", chain: contract },
+    tandem_getTwin: { risks: [] },
+    eth_chainId: toHex(named),
+    eth_getCode: "0x60",
+    eth_getBalance: toHex(10n ** 20n),
+    eth_estimateGas: "0x5208",
+    eth_getTransactionCount: "0x7",
+    eth_maxPriorityFeePerGas: "0x1",
+    eth_getBlockByNumber: { number: "0x1", baseFeePerGas: "0x1", transactions: [] },
+  }[method];
+}
+
+const server = createServer(async (request, response) => {
+  const { id, method, params } = JSON.parse(Buffer.concat(await Array.fromAsync(request))),
+    result = request.url === "/down" ? undefined : answer(request.url, method, params);
+  response.setHeader("content-type", "application/json");
+  response.end(JSON.stringify({ id, ...(result ? { result } : { error: { code: -32601, message: "not served" } }) }));
+}).listen(0, "127.0.0.1");
+await once(server, "listening");
+// The package does not know this name of loopback as one.
+const { port } = server.address(),
+  rpc = `http://[::ffff:127.0.0.1]:${port}`,
+  own = `http://127.0.0.1:${port}`,
+  l1Rpc = `${own}/l1`,
+  payment = { to, value: 1n, gas: 21_000n };
+
+async function signsNothingForAnIdInDoubt() {
+  for (const known of [{ contract, l1Rpc }, { chainId: ID }])
+    await assert.rejects(connect({ rpc, account, ...known }), /serves chain 1, and not chain 271828/);
+  const chain = await fetchChain(rpc, contract);
+  await assert.rejects(connect({ chain, l1Rpc, account }), /serves chain 1, and not/);
+  await assert.rejects(fetchChain(own, undefined, { chainId: ID }), /serves chain 1, and not/);
+  await assert.rejects(connect({ rpc, contract, l1Rpc: `${own}/down`, account }), /L1 does not tell/);
+  const client = await connect({ rpc, l1Rpc, account }),
+    wallet = await connect({ rpc, account: account.address, provider: { request: assert.fail } });
+  for (const attempt of [
+    () => client.moveOffChain({ amount: 1n }),
+    () => client.sendTransaction(payment),
+    () => client.signTransaction({ ...payment, gasPrice: 1n }),
+    () => client.signAuthorization({ contractAddress: to }),
+    () => client.sendEncryptedTransaction({ ...payment, keys: pad("0x1") }),
+    () => client.encryptTransaction({ serializedTransaction: "0x", keys: pad("0x1") }),
+    () => wallet.sendTransaction(payment),
+    () => createWalletClient({ account, chain, transport: http() }).sendTransaction(payment),
+  ])
+    await assert.rejects(attempt(), /not trusted to name the chain's id/, `${attempt}`);
+  assert.deepEqual(signedFor, []);
+  assert.equal(await client.getBalance(account), 10n ** 20n);
+}
+
+async function signsForAConfirmedId() {
+  named = ID;
+  for (const known of [{ contract, l1Rpc }, { chainId: ID }, { trusted: true }, { rpc: own }])
+    await assert.rejects((await connect({ rpc, account, ...known })).sendTransaction(payment), /not served/);
+  assert.deepEqual(signedFor, [ID, ID, ID, ID]);
+}
+
+async function forcesNothingThatCanNeverRun() {
+  const client = await connect({ rpc: own, l1Rpc, account }),
+    sign = (changes) => account.signTransaction({ ...payment, chainId: ID, maxFeePerGas: 1n, ...changes }),
+    force = (serializedTransaction) => client.forceTransaction({ serializedTransaction }),
+    { r, s, yParity, ...fields } = parseTransaction(await sign());
+  for (const [changes, least] of [
+    [{ gas: 30_000_000n }, 21_000],
+    [{ gas: 20_000n }, 21_000],
+    [{ data: "0x0001" }, 21_050],
+    [{ to: undefined, data: "0x01" }, 53_018],
+    [{ accessList: [{ address: to, storageKeys: [pad("0x1")] }] }, 25_300],
+  ])
+    await assert.rejects(force(await sign(changes)), new RegExp(`a gas limit from ${least} to`));
+  for (const signature of [
+    { r: toHex(5), s, yParity },
+    { r, s: toHex(CURVE_ORDER - BigInt(s)), yParity: 1 - yParity },
+  ])
+    await assert.rejects(force(serializeTransaction({ ...fields, v: undefined }, signature)), /a valid signature/);
+  // This L1 takes no request, so a good one gets as far as that.
+  await assert.rejects(force(await sign()), /not served/);
+}
+
+await signsNothingForAnIdInDoubt();
+await signsForAConfirmedId();
+await forcesNothingThatCanNeverRun();
+server.close();
+server.closeAllConnections();
