@@ -81,7 +81,8 @@ async function idOnL1(chain: Chain, { l1Rpc, account }: ConnectParameters<unknow
     return id;
   } catch (error) {
     if (!account) return undefined;
-    throw new TandemError(`L1 does not tell the id of the chain ${address}. Check both, or give \`chainId\`.`, undefined, error);
+    const advice = `L1 does not tell the id of the chain ${address}. Check both, or give \`chainId\`.`;
+    throw new TandemError(advice, undefined, error);
   }
 }
 

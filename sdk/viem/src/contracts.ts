@@ -62,7 +62,8 @@ export function isTrusted(client: ChainClient): boolean {
 /** A remote node could name the id of Ethereum or of another rollup, and publish there what it is sent. */
 export function refuseToSign(): never {
   throw new TandemError(
-    "A remote node is not trusted to name the chain's id, so nothing is signed. Give `chainId`, or `contract` and `l1Rpc`.",
+    "A remote node is not trusted to name the chain's id, so nothing is signed. " +
+      "Give `chainId`, or `contract` and `l1Rpc`.",
   );
 }
 

@@ -14,8 +14,9 @@ export const GAS_MAX = 2n ** 24n;
 const S_MAX = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0n;
 
 /** The ordinary price, or EIP-7623's floor if that is higher. */
-export function intrinsicGas({ to, data = "0x", accessList = [], authorizationList = [] }: TransactionSerializable): bigint {
-  const bytes = hexToBytes(data),
+export function intrinsicGas(tx: TransactionSerializable): bigint {
+  const { to, data = "0x", accessList = [], authorizationList = [] } = tx,
+    bytes = hexToBytes(data),
     tokens = bytes.reduce((sum, byte) => sum + (byte ? 4 : 1), 0),
     creation = to ? 0 : 32_000 + 2 * Math.ceil(bytes.length / 32),
     access = accessList.reduce((sum, { storageKeys }) => sum + 2400 + 1900 * storageKeys.length, 0);
