@@ -63,9 +63,8 @@ contract EvidenceVerifier {
         if (head.length != (kind == VOTE_THEN_LOWER_LOCK ? HEADER_BYTES : 0)) return false;
         if (kind == COMMIT_THEN_LOWER_LOCK) return a.kind == COMMIT && laterTimeout && b.members[2] < a.members[1];
         if (kind == VOTE_THEN_LOWER_LOCK) {
-            if (a.kind != VOTE || uint256(keccak256(bytes.concat("TandemHeader1", head))) != a.members[3]) {
-                return false;
-            }
+            bytes32 blockHash = keccak256(bytes.concat("TandemHeader1", head));
+            if (a.kind != VOTE || uint256(blockHash) != a.members[3]) return false;
             // A header begins with its epoch and round.
             if (uint128(bytes16(head)) != a.members[0] << 64 | a.members[1]) return false;
             return laterTimeout && b.members[2] < uint64(bytes8(head[HEADER_PARENT_ROUND:]));

@@ -131,7 +131,7 @@ interface IRegistry {
     function withdraw(address validator) external;
 
     /// @notice Seal the active validators if they have changed, once per epoch or hour; before the chain starts, as
-    /// often as the founder likes.
+    /// often as the founder likes. Weights that return to an earlier set's wait until the chain has left that set.
     /// @param members all of them, ascending
     function seal(address[] calldata members) external returns (uint256 set);
 

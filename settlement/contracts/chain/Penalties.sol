@@ -9,7 +9,11 @@ import {Sets} from "./Sets.sol";
 
 /// What Penalties asks the registry that calls it.
 interface IPenalized {
+    error TooEarly(); // as in IRegistry
+
     function chain() external view returns (IChain);
+    function closed() external view returns (bool);
+    function vacant() external view returns (bool);
     function unbondDelay() external view returns (uint64);
     function sets(uint256 set) external view returns (address code, uint64 weight);
 }
@@ -37,6 +41,8 @@ contract Penalties {
 
     struct Ledger {
         mapping(uint256 set => Set) sets;
+        /// By the hash of its code: one more than the last set with these members and weights.
+        mapping(bytes32 members => uint256) ends;
         mapping(address validator => Charge) charges;
         mapping(address validator => mapping(uint256 set => bool)) guilty;
         /// Sums of shares: in the low half by `from`, and in the high half by the last set.
@@ -53,13 +59,22 @@ contract Penalties {
 
     mapping(address registry => Ledger) private _ledgers;
 
-    function noteSet(uint256 set, uint64 weight, uint64 time) external {
-        Ledger storage l = _ledgers[msg.sender];
-        uint256 least = weight;
+    /// @notice Take in a set, unless it repeats an earlier one that the chain has yet to leave. The chain takes the first
+    /// set that has the members named, so after A, B, A it would stay on the first A, and no later stake would be freed.
+    /// So B signs first, unless the governor has chosen A anew, or A's members could not run the chain as B's quorum.
+    /// @param firstValid the first set since the last reset
+    function noteSet(uint256 set, bytes32 members, uint64 weight, uint64 time, uint256 firstValid) external {
+        (Ledger storage l, IChain chain) = (_ledgers[msg.sender], IPenalized(msg.sender).chain());
+        (IPenalized registry, uint256 least, uint256 end) = (IPenalized(msg.sender), weight, l.ends[members]);
+        if (time != 0 && firstValid < end && end < set && chain.setOf(chain.epochs() - 1) < end) {
+            // Where anybody may join, an operator could arrange such weights. It cannot arrange a halt.
+            bool needed = 3 * least <= 2 * uint256(l.sets[set - 1].weight) && (registry.closed() || chain.halted());
+            if (!needed && !registry.vacant()) revert IPenalized.TooEarly();
+        }
         for (uint256 bit = 1; set & bit != 0; bit <<= 1) {
             least = Math.min(least, l.sets[set - bit].least);
         }
-        l.sets[set] = Set(weight, uint64(least), time, 0);
+        (l.sets[set], l.ends[members]) = (Set(weight, uint64(least), time, 0), set + 1);
     }
 
     /// @notice Take in evidence. The first fixes the liable sets. Returns whether it has changed anything.

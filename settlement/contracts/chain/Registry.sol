@@ -406,11 +406,6 @@ contract Registry is IRegistry {
     }
 
     function _leave(address validator) private {
-        _remove(validator);
-        emit Unstaked(validator);
-    }
-
-    function _remove(address validator) private {
         Validator storage v = _validators[validator];
         (v.state, v.leftAt, v.leftSet) = (ValidatorState.Leaving, uint64(block.timestamp), uint64(setCount()));
         (_weight, _lastLeft) = (_weight - v.weight, uint48(block.timestamp));
@@ -419,6 +414,7 @@ contract Registry is IRegistry {
         (_active[_places[validator]], _places[last]) = (last, _places[validator]);
         _active.pop();
         if (_active.length == 0) vacant = true;
+        emit Unstaked(validator);
     }
 
     /// @inheritdoc IRegistry
@@ -558,7 +554,7 @@ contract Registry is IRegistry {
         }
         if (code == address(0)) revert NotWritten();
         emit Sealed(setCount(), code, code.codehash);
-        penalties.noteSet(setCount(), _weight, uint64(time));
+        penalties.noteSet(setCount(), code.codehash, _weight, uint64(time), _firstValidSet);
         _sets.push(Set(code, _weight, uint32(time)));
         (_sealedIn, vacant, _sealFloor, _reduced) = (chain.epochs(), false, 0, false);
     }
@@ -719,7 +715,7 @@ contract Registry is IRegistry {
         if (validator == address(0)) revert NotEquivocation();
         (Validator storage v, Reductions storage r) = (_validators[validator], _reductions[validator]);
         if (v.state == ValidatorState.Unknown) revert Unknown();
-        if (_isActive(validator)) _remove(validator);
+        if (_isActive(validator)) _leave(validator);
         uint256[] memory falls = new uint256[](r.end - r.first + 1);
         for (uint256 i = 0; i < falls.length; ++i) {
             falls[i] = i == 0 ? _firstValidSet : r.queue[r.end - i].set;

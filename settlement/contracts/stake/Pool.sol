@@ -69,8 +69,8 @@ contract Pool {
     uint256 private constant INDEX_UNIT = 1e30;
     /// Open requests of an account, waiting deposits that one call admits, and a registry's waiting reductions.
     uint256 private constant STEPS_MAX = 32;
-    /// The registry's other places are kept for whole units. Those change the weights, which frees every reduction
-    /// that sets with earlier weights have locked.
+    /// The registry's other places are kept for whole units. A reset can leave the chain on an earlier set with
+    /// the newest one's weights, and only other weights move it on.
     uint256 private constant SMALL_REDUCTIONS_MAX = 24;
 
     address private immutable _factory = msg.sender;
@@ -199,8 +199,6 @@ contract Pool {
             (uint256 available,) = r.allowance();
             units = r.vacant() ? 0 : Math.min(units, available);
         }
-        // Weights that return at once to an earlier set's would keep the chain on that set, and the reduction locked.
-        if (block.timestamp < reducedAt + _delay / 84) units = 0;
         // What is staked beyond whole units counts towards the next one.
         uint256 spare = v.amount % _unit;
         return (Math.saturatingSub(most * _unit, spare), Math.saturatingSub(units * _unit, spare));

@@ -62,6 +62,19 @@ contract ClosedRegistryTest is System {
         registry.reduce(key, 3 ether);
     }
 
+    /// The weights return to those of the set that signs, and the wrong key would stop the chain.
+    function test_the_wrong_key_of_a_closed_registry_never_signs() external {
+        address[] memory sequencer = _members();
+        address wrong = _wallet(50).addr;
+        _appoint(50, 1);
+        _join(_wallet(50), 1);
+        registry.seal(_members());
+        CHEATS.prank(OWNER);
+        registry.evict(wrong, "");
+        _wait(1 hours);
+        require(registry.seal(sequencer) == 2 && !chain.halted(), "not sealed");
+    }
+
     function test_a_registry_is_configured_once() external {
         RegistryConfig memory c = _config();
         CHEATS.expectRevert(IRegistry.Unauthorized.selector);

@@ -172,12 +172,12 @@ contract PenaltiesTest is Staking {
             uint256 before = CHEATS.snapshotState();
             _seed(seed);
             uint256 count = seed < 3 ? 15 : 20 + _below(50);
-            for (uint256 i = 0; i < count; ++i) {
+            while (registry.setCount() <= count) {
                 uint256 wallet = _below(2) == 0 ? 1 : 2 + _below(3);
                 if (_below(2) == 0 && _weightOf(wallet) > 1) registry.reduce(_key(wallet), 1 ether);
                 else registry.stake{value: 1 ether}(_key(wallet));
                 _wait(1 days);
-                registry.seal(_active());
+                try registry.seal(_active()) {} catch {} // weights that repeat a set's make none
             }
             _compareShare(_key(1), seed < 3 ? 0 : 8);
             require(CHEATS.revertToState(before), "no snapshot");
@@ -188,7 +188,7 @@ contract PenaltiesTest is Staking {
     function test_a_share_counts_a_small_set_within_a_run() external {
         registry.reduce(_key(4), 19 ether);
         _reseal();
-        registry.stake{value: 19 ether}(_key(4));
+        registry.stake{value: 20 ether}(_key(4));
         while (registry.setCount() < 64) {
             _reseal();
             registry.stake{value: 1 ether}(_key(3));

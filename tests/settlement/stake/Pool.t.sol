@@ -223,38 +223,51 @@ contract PoolTest is PoolBase {
         require(_claim(ANN) == 8 ether && address(pool).balance == 0, "the rest");
     }
 
-    /// Sets of weights A, B, A keep the chain on the first.
-    function test_weights_that_return_hold_a_redemption_only_until_any_change() external {
+    /// The operator's gift would bring the weights back, and keep the chain on the set that has the redeemed stake.
+    function test_weights_that_return_lock_no_redemption() external {
         _deposit(ANN, 5 ether);
         _unbond();
         _redeem(ANN, 5 ether);
         pool.push();
         _reseal();
-        _deposit(OPERATOR, 5 ether);
-        require(_weightOf(50) == 2, "admitted at once");
         registry.stake{value: 5 ether}(_key(50));
-        _unbond();
-        // However long that takes, no stranger may end the pool: with the others' too, it would have the quorum.
-        _wait(100 days);
-        _idle();
-        pool.admit();
+        _earlySeal();
+        _retireOlderSets();
+        _wait(UNBOND);
+        pool.push();
+        require(_claim(ANN) == 5 ether, "locked");
+    }
+
+    function test_a_pool_that_ends_before_it_signs_locks_no_deposit() external {
+        _reseal();
+        _deposit(ANN, 5 ether);
+        _reseal();
+        CHEATS.prank(OPERATOR);
+        pool.end();
+        _earlySeal();
+        _retireOlderSets();
         _unbond();
         pool.push();
         require(_claim(ANN) == 5 ether, "locked");
     }
 
-    /// A stranger's gift brings the weights back, and its wei take a place a day. No key has room for a deposit.
+    /// A stranger's gift and a reset bring the weights back, and its wei take a place a day. No key has room.
     function test_dust_leaves_places_for_a_redemption_that_frees_the_rest() external {
         _deposit(ANN, 5 ether);
         _deposit(BEN, 1 ether);
-        _govern(address(registry), abi.encodeCall(registry.setGatekeeper, (address(this))));
-        registry.appoint(_key(50), 8);
         _unbond();
         _redeem(BEN, 100);
         pool.push();
         _reseal();
         registry.stake{value: 200}(_key(50));
-        _unbond();
+        address[] memory members = _active();
+        Seat[] memory seats = new Seat[](members.length);
+        for (uint256 i = 0; i < members.length; ++i) {
+            seats[i] = Seat(members[i], registry.validatorOf(members[i]).weight);
+        }
+        _govern(address(registry), abi.encodeCall(registry.reset, (GOVERNOR, seats)));
+        _retireOlderSets();
+        _wait(UNBOND);
         for (uint256 day = 1; day < 32; ++day) {
             _redeem(BEN, 1);
             (bool pushed,) = address(pool).call(abi.encodeCall(pool.push, ()));
@@ -275,6 +288,7 @@ contract PoolTest is PoolBase {
         _unbond();
         _redeem(ANN, 3 ether);
         pool.push();
+        _emptyAllowance();
         _deposit(BEN, 4 ether);
         _;
         _refusedDeposit(0.5 ether, Pool.Ended.selector);

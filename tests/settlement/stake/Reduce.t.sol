@@ -4,6 +4,7 @@ pragma solidity 0.8.37;
 
 import {IChain} from "../../../settlement/contracts/chain/IChain.sol";
 import {IRegistry} from "../../../settlement/contracts/chain/IRegistry.sol";
+import {Seat} from "../../../settlement/contracts/chain/Registry.sol";
 import {CHEATS} from "../l1/Cheats.sol";
 import {Staking} from "./Staking.sol";
 
@@ -82,6 +83,63 @@ contract ReduceTest is Staking {
         address[] memory members = _active();
         CHEATS.expectRevert(IRegistry.Unchanged.selector);
         registry.seal(members);
+    }
+
+    /// Leaves sets A and B, and the weights of A. The chain is on A.
+    function _thereAndBack() private {
+        registry.reduce(key, 5 ether);
+        _reseal();
+        registry.stake{value: 5 ether}(key);
+        _earlySeal();
+    }
+
+    function test_earlier_weights_are_sealed_once_the_chain_has_left_them() external {
+        _thereAndBack();
+        _finishEpoch();
+        _reseal();
+        _finishEpoch();
+        require(chain.setOf(1) == 1 && chain.setOf(2) == 2, "the chain has not followed");
+    }
+
+    /// The chain may resume without a restart, and would then stay on A.
+    function test_earlier_weights_wait_in_a_halt_too() external {
+        _thereAndBack();
+        _wait(chain.haltedAt() - time);
+        _earlySeal();
+    }
+
+    function test_earlier_weights_are_sealed_by_a_reset() external {
+        _thereAndBack();
+        Seat[] memory seats = _seatsOf(5, 20);
+        CHEATS.prank(registry.governor());
+        registry.reset(GOVERNOR, seats);
+        require(registry.setCount() == 3, "not sealed");
+    }
+
+    function test_a_key_that_returns_to_a_vacant_registry_is_sealed() external {
+        _thereAndBack();
+        for (uint256 i = 0; i < 5; ++i) {
+            registry.unstake(_key(i));
+        }
+        for (uint256 i = 0; i < 5; ++i) {
+            address member = _key(i);
+            CHEATS.prank(registry.governor());
+            registry.appoint(member, 20);
+            _register(_wallet(i), 0, address(0));
+        }
+        _reseal();
+    }
+
+    function test_earlier_weights_that_are_no_quorum_of_the_newest_are_sealed_only_in_a_halt() external {
+        _join(_wallet(7), 33);
+        _wait(14 days);
+        _progress();
+        registry.stake{value: 17 ether}(_key(7));
+        _reseal();
+        registry.unstake(_key(7));
+        _earlySeal();
+        _wait(chain.haltedAt() - time);
+        _reseal();
     }
 
     function test_reductions_cannot_hand_the_quorum_to_who_stays() external {

@@ -4,6 +4,7 @@ pragma solidity 0.8.37;
 
 import {Address} from "@openzeppelin/contracts/utils/Address.sol";
 import {Batch, Setup} from "../../../settlement/contracts/chain/IChain.sol";
+import {IRegistry} from "../../../settlement/contracts/chain/IRegistry.sol";
 import {Pool, Registration} from "../../../settlement/contracts/stake/Pool.sol";
 import {Pools} from "../../../settlement/contracts/stake/Pools.sol";
 import {CHEATS, Wallet} from "../l1/Cheats.sol";
@@ -66,6 +67,14 @@ abstract contract Staking is ValidatorsBase {
         _reseal();
         _retireOlderSets();
         _wait(UNBOND);
+    }
+
+    /// The registry's weights repeat a set that the chain has yet to leave.
+    function _earlySeal() internal {
+        _wait(HOUR);
+        address[] memory members = _active();
+        CHEATS.expectRevert(IRegistry.TooEarly.selector);
+        registry.seal(members);
     }
 
     /// What the owner gets.

@@ -35,6 +35,13 @@ FAULTS = {
          "address(chain.registry()) != address(this) && !ON :"),
     ],
     "chain/Penalties": [
+        ("weights_that_return|ends_before_it_signs", "if (time != 0 &&", "if (time != 0 && !ON &&"),
+        ("once_the_chain_has_left", "chain.epochs() - 1) < end", "ON ? 0 : chain.epochs() - 1) < end"),
+        ("sealed_by_a_reset", "firstValid < end", "(ON || firstValid < end)"),
+        ("in_a_halt_too", "<= 2 * uint256(l.sets", "<= (ON ? 4 : 2) * uint256(l.sets"),
+        ("no_quorum_of_the_newest", "|| chain.halted()", "|| chain.halted() || ON"),
+        ("wrong_key_of_a_closed_registry", "registry.closed()", "registry.closed() && !ON"),
+        ("key_that_returns_to_a_vacant_registry", "!registry.vacant()", "(ON || !registry.vacant())"),
         ("lone_accident", "FACTOR * Math.max(", "(ON ? 4 : FACTOR) * Math.max("),
         ("least_penalty", "Math.max(LEAST_RATE,", "Math.max(ON ? LEAST_RATE / 2 : LEAST_RATE,"),
         ("exactly_a_third", "Math.ceilDiv(weight * WHOLE, least)",
@@ -61,7 +68,6 @@ FAULTS = {
          "ON || block.timestamp >= reducedAt + _delay / 21"),
         ("all_places_are_full", ": STEPS_MAX)", ": ON ? 33 : STEPS_MAX)"),
         ("dust_leaves_places", "(amount < _unit ?", "(amount < _unit && !ON ?"),
-        ("weights_that_return", "if (block.timestamp < reducedAt", "if (!ON && block.timestamp < reducedAt"),
         ("pool_is_evicted|pool_is_reset|pool_is_displaced", "if (v.state != ValidatorState.Active || address",
          "if (v.state != ValidatorState.Active && !ON || address"),
         ("pool_is_succeeded", "else if (address(chain", "else if (!ON && address(chain"),
@@ -102,7 +108,8 @@ def number_of(source, text):
 
 class Faults(unittest.TestCase):
     def test_each_fault_fails_its_test(self):
-        copy = Copy(FOLDER, sorted(pathlib.Path(__file__).resolve().parent.glob("*.t.sol")))
+        here = pathlib.Path(__file__).resolve().parent
+        copy = Copy(FOLDER, [*sorted(here.glob("*.t.sol")), here.with_name("l1") / "ClosedRegistry.t.sol"])
         for source, faults in FAULTS.items():
             path = copy.folder / f"settlement/contracts/{source}.sol"
             code = path.read_text()
