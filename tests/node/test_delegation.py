@@ -110,7 +110,7 @@ class Delegation(unittest.TestCase):
         page.value("held.reject({ code: -32603, message: 'the answer is lost' })")
         page.awaits("#question")
         self.reload()
-        page.awaits("#question", "a delegation of 5 ETH")
+        page.awaits("#question", "the delegation of 5 ETH")
         page.click("#accepted")
         self.press("send", "Look into your wallet", "5")
         page.look("asked")

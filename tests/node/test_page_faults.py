@@ -69,7 +69,8 @@ class Chain(Faults):
     @classmethod
     def setUpClass(cls):
         cls.net = net = cls.enterClassContext(Network(TANDEM))
-        net.up_with_l1("--prover", "mock", "--filler", "off", "--block-interval", 200, waits=True)
+        net.up_with_l1("--prover", "mock", "--filler", "off", "--block-interval", 200, "--data", "volition",
+                       waits=True)
         cls.user = net.accounts[1]
         cls.browser = cls.enterClassContext(Portal(cls.user, "deposit"))
 
@@ -108,6 +109,27 @@ class Chain(Faults):
         page.awaits(".item", "Deposit3 ETH")
         self.assertEqual(len(page.texts(".item")), 1)
         page.look("found")
+
+    def test_1b_a_move_is_held_back_while_the_wallet_may_still_ask_for_one(self):
+        page = self.browser
+        until("off-chain storage is open", lambda: self.net.l2("tandem_status")["volition"]["open"])
+        for button, ether, left in ("in", "2", "2"), ("out", "0.5", "1.5"):
+            self.portal()
+            page.go("volition")
+            page.click("#accepted")
+            if button == "in":
+                page.press("in", "Moved off chain", "1")  # the twin's creation is a question of its own
+                page.press("out", "Moved back", "1")
+            page.fill("amount", ether)
+            page.click(f"#{button}")
+            question = page.leave_unanswered()
+            self.portal()
+            page.go("volition")
+            page.awaits("#question", f"the move of {ether} ETH")
+            page.press(button, "Look into your wallet first", ether)
+            page.answer(**question)
+            page.awaits(".route", f"Spending money{left} ETH")
+            until("the notice has gone", lambda: not page.read("#question"))
 
     def test_2_a_message_of_the_portal_goes_when_the_user_moves_on(self):
         page = self.browser

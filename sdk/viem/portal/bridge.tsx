@@ -8,6 +8,7 @@ import { useLoaded, useTask } from "./hooks.js";
 import { Origin } from "./mirror.js";
 import { MODE_MS, type Mode, arrivalText, checkStandstill, isHeldUp, modeText, useMode } from "./mode.js";
 import { Button, Consent, Facts, Field, Notice, Outcome, useAssetFields, userOf, watchToken } from "./parts.js";
+import { QuestionNotice, checkNoQuestion } from "./questions.js";
 import type { Session } from "./settings.js";
 import { useSpeed } from "./speed.js";
 import { formatAmount, formatEstimate, readAddress, readAmount } from "./text.js";
@@ -93,7 +94,7 @@ export function BridgeForm({ type, preset, session, history, mode }: Props): JSX
 
   async function submit(): Promise<string> {
     userOf(session);
-    if (question.isOpen) throw new Error("Look into your wallet first, as the notice above says.");
+    checkNoQuestion(question.isOpen);
     const token = await asset.read(),
       to = recipient.trim() ? readAddress(recipient, "recipient") : undefined;
     const parameters = {
@@ -221,15 +222,7 @@ export function BridgeForm({ type, preset, session, history, mode }: Props): JSX
           text={`Pay this contract all the same: I know that ${doubted.unless}.`}
         />
       )}
-      {question.isOpen && (
-        <p class="notice" id="question">
-          Your wallet was asked for a {type}, which {from.chain.name} does not show yet. Confirm or decline it there, or
-          you may send it twice.{" "}
-          <button type="button" class="link" onClick={question.dismiss}>
-            My wallet no longer has it
-          </button>
-        </p>
-      )}
+      {question.isOpen && <QuestionNotice what={`a ${type}`} chain={from.chain.name} dismiss={question.dismiss} />}
       <button id="send" class="primary" aria-disabled={task.state === "busy"}>
         {VERBS[type]} to {target.chain.name}
       </button>

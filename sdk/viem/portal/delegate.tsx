@@ -1,12 +1,12 @@
 // One pool, and the user's stake in it.
-import { type Pool, type PoolPay, type PoolPosition, formatDuration } from "@tandem/viem";
+import { type Pool, type PoolPay, type PoolPosition, type StepName, formatDuration } from "@tandem/viem";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { type Address, formatUnits, getAddress, isAddress } from "viem";
 import { useLoaded, useTask } from "./hooks.js";
 import { AddressOn, Button, Consent, Facts, Field, Notice, Outcome, userOf } from "./parts.js";
-import { useQuestions } from "./pool-questions.js";
 import { PoolList, STAGES, termsOf } from "./pools.js";
+import { useQuestions } from "./questions.js";
 import type { Session } from "./settings.js";
 import { ETHER, formatDate, formatEther, formatShare, readAmount, short } from "./text.js";
 
@@ -96,7 +96,7 @@ function PoolForm({ session, address }: { session: Session; address: Address }):
   const { client, site, user } = session,
     id = { pool: address },
     task = useTask(),
-    questions = useQuestions(session, address, task.onStep);
+    questions = useQuestions(session, "l1", address, task.onStep);
   const [typed, setTyped] = useState(""),
     [agreed, agree] = useState<string>();
   const { value, error } = useLoaded(
@@ -118,20 +118,25 @@ function PoolForm({ session, address }: { session: Session; address: Address }):
 
   function amountToSend(): bigint {
     userOf(session);
-    if (questions.open.length > 0) throw new Error("Look into your wallet first, as the notice above says.");
+    questions.check();
     return readAmount(typed, ETHER);
   }
+  const payment = (name: StepName, amount: bigint) => ({ name, contract: address, amount, shown: formatEther(amount) });
   async function delegate(): Promise<string> {
     const amount = amountToSend();
     if (agreed !== agreedOf(pool)) throw new Error("Accept the risks above first.");
     if (agreed !== agreedOf(await client.getPool(id))) throw new Error("The commission has changed. Nothing was sent.");
-    await questions.noting("delegation", amount, (onStep) => client.depositToPool({ ...id, amount, onStep }));
+    await questions.noting(payment("delegation", amount), (onStep) =>
+      client.depositToPool({ ...id, amount, onStep }),
+    );
     setTyped("");
     return `You have delegated ${formatEther(amount)}.`;
   }
   async function redeem(): Promise<string> {
     const amount = amountToSend();
-    await questions.noting("redemption", amount, (onStep) => client.redeemFromPool({ ...id, amount, onStep }));
+    await questions.noting(payment("redemption", amount), (onStep) =>
+      client.redeemFromPool({ ...id, amount, onStep }),
+    );
     setTyped("");
     return `You have redeemed ${formatEther(amount)}. Claim it here once it has unbonded.`;
   }
@@ -158,15 +163,7 @@ function PoolForm({ session, address }: { session: Session; address: Address }):
         }}
       />
       {own && <Position session={session} pool={pool} own={own} />}
-      {questions.open.map((question) => (
-        <p key={question.timeMs} class="notice" id="question">
-          Your wallet was asked for a {question.name} of {formatEther(BigInt(question.amount))}, which L1 does not show
-          yet. Confirm or decline it there, or you may send it twice.{" "}
-          <button type="button" class="link" onClick={() => questions.forget(question)}>
-            My wallet no longer has it
-          </button>
-        </p>
-      ))}
+      {questions.notices}
       {isOpen && (
         <>
           <Field id="amount" label="Amount in ETH" inputMode="decimal" placeholder="0.0" value={typed} set={setTyped} />

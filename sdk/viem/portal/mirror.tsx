@@ -7,8 +7,10 @@ import type { History } from "./history.js";
 import { useLoaded, useTask } from "./hooks.js";
 import { type Mode, arrivalText, checkStandstill } from "./mode.js";
 import { AddressOn, Button, Facts, Field, Notice, Outcome, type Token, userOf, watchToken } from "./parts.js";
+import { QuestionNotice, checkNoQuestion, useQuestions } from "./questions.js";
 import type { Session } from "./settings.js";
 import { formatAmount, formatEstimate, readAddress, readAmount } from "./text.js";
+import { useOpenQuestion } from "./unanswered.js";
 
 const LOCKED_MS = 30_000;
 
@@ -60,6 +62,8 @@ type Props = { session: Session; history: History; mode: Mode };
 export function MirrorForm({ session, history, mode }: Props): JSX.Element {
   const { client, site, user } = session,
     task = useTask(),
+    questions = useQuestions(session, "l2", "mirror", task.onStep),
+    deposit = useOpenQuestion(session, "deposit"),
     [typed, setTyped] = useState(""),
     [amount, setAmount] = useState("");
   const { value: found, error } = useLoaded(async () => {
@@ -78,18 +82,23 @@ export function MirrorForm({ session, history, mode }: Props): JSX.Element {
 
   async function exportIt(token: Address): Promise<string> {
     userOf(session);
+    checkNoQuestion(deposit.isOpen);
     if (!mode.value?.standstill) await checkStandstill(client);
     await history.recording("deposit", task.onStep, { stepName: "export" }, (onStep) =>
       client.exportToken({ token, onStep }),
     );
     return "Exported. Follow it under Activity.";
   }
-  async function convert({ token, metadata }: NonNullable<typeof found>, wraps: boolean): Promise<string> {
+  async function convert({ token, metadata, mirror }: NonNullable<typeof found>, wraps: boolean): Promise<string> {
     userOf(session);
-    const parameters = { token, amount: readAmount(amount, metadata), onStep: task.onStep };
-    await (wraps ? client.wrapToken : client.unwrapToken)(parameters);
+    questions.check();
+    const units = readAmount(amount, metadata),
+      shown = formatAmount(units, metadata);
+    await questions.noting({ name: wraps ? "wrap" : "unwrap", contract: mirror.l2, amount: units, shown }, (onStep) =>
+      (wraps ? client.wrapToken : client.unwrapToken)({ token, amount: units, onStep }),
+    );
     setAmount("");
-    return `${wraps ? "Wrapped" : "Unwrapped"} ${formatAmount(parameters.amount, metadata)}.`;
+    return `${wraps ? "Wrapped" : "Unwrapped"} ${shown}.`;
   }
   const step = (label: string, text: string, isCurrent: boolean, isDone = false) => (
     <li class={isDone ? "done" : ""} aria-current={isCurrent && "step"}>
@@ -149,6 +158,10 @@ export function MirrorForm({ session, history, mode }: Props): JSX.Element {
             }
           />
         </>
+      )}
+      {questions.notices}
+      {stage === "unexported" && deposit.isOpen && (
+        <QuestionNotice what="an export or deposit" chain={client.l1.chain.name} dismiss={deposit.dismiss} />
       )}
       {found && stage === "unexported" && (
         <Button id="export" class="primary" task={task} work={() => exportIt(found.token)}>

@@ -4,12 +4,14 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useLoaded, useTask } from "./hooks.js";
 import { AddressOn, Button, Consent, Facts, Notice, Outcome, useAssetFields, userOf, watchToken } from "./parts.js";
+import { useQuestions } from "./questions.js";
 import type { Session } from "./settings.js";
 import { formatAmount, readAmount } from "./text.js";
 
 export function VolitionForm({ session, volition }: { session: Session; volition: Volition }): JSX.Element {
   const { client, user } = session,
     task = useTask(),
+    questions = useQuestions(session, "l2", "volition", task.onStep),
     asset = useAssetFields(session, "l2"),
     [accepted, accept] = useState(false);
   const held = useLoaded(async () => {
@@ -22,10 +24,14 @@ export function VolitionForm({ session, volition }: { session: Session; volition
 
   async function move(off: boolean): Promise<string> {
     userOf(session);
+    questions.check();
     const token = await asset.read(),
       amount = readAmount(asset.amount, token);
     if (off && !accepted) throw new Error("Accept the risks above first.");
-    await (off ? client.moveOffChain : client.moveOnChain)({ token: token.l2, amount, onStep: task.onStep });
+    const { address: contract } = await client.getTwin({ token: token.l2 });
+    await questions.noting({ name: "move", contract, amount, shown: formatAmount(amount, token) }, (onStep) =>
+      (off ? client.moveOffChain : client.moveOnChain)({ token: token.l2, amount, onStep }),
+    );
     asset.setAmount("");
     return off ? "Moved off chain." : "Moved back to savings.";
   }
@@ -93,6 +99,7 @@ export function VolitionForm({ session, volition }: { session: Session; volition
         </div>
         <Consent accepted={accepted} set={accept} text="I accept that spending money has no forced exit." />
       </div>
+      {questions.notices}
       <div class="pair">
         <Button id="in" class="primary" task={task} work={() => move(true)}>
           Move off chain
