@@ -1,5 +1,6 @@
 /* The relayer's options, its layers, and its loop. */
 #define _POSIX_C_SOURCE 200809L
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -109,6 +110,36 @@ static int poll_layer(struct relayer *r, struct layer *at, struct relayer_sendin
     return code;
 }
 
+/* A new era may drop deliveries, so the scans begin anew.  The node's era counts, since it shows
+ * dropped blocks until it enters the new one.  L1's bounds it, since a new scan forgets how long
+ * repeated requests have to wait. */
+static void follow_era(struct relayer *r, struct relayer_chain *chain)
+{
+    struct abi_era latest;
+    json_t *status;
+    uint64_t era;
+    if (!layer_ask(&chain->at, &status, "tandem_status", "[]"))
+        return;
+    const bool good = session_get_number(&era, status, "era");
+    json_decref(status);
+    if (good && era == chain->era)
+        return;
+    if (!good) {
+        (void)layer_fail(&chain->at, "the answer to tandem_status makes no sense");
+    } else if (era < chain->era) {
+        chain->at.up = layer_fail(&chain->at, "its node has gone back to era %" PRIu64, era);
+    } else if (!layer_read(&r->base.l1, &chain->at.contract, abi_chain_current_era(&latest))) {
+        return;
+    } else if (era > latest.number) {
+        (void)layer_fail(&chain->at, "its node is in era %" PRIu64 ", which L1 has not begun", era);
+    } else {
+        chain->era = era;
+        chain->barrier = UINT64_MAX; /* it consumes the requests of dropped blocks again */
+        for (uint32_t i = 0; i < r->base.count; i++)
+            r->chains[i].scanning = r->chains[i].scanning && &r->chains[i] == chain;
+    }
+}
+
 static int poll_all(struct relayer *r)
 {
     r->base.l1.error[0] = '\0';
@@ -120,6 +151,8 @@ static int poll_all(struct relayer *r)
             code = identify(r, chain);
         if (code == NODE_EXIT_OK && chain->at.id != 0)
             code = poll_layer(r, &chain->at, &chain->sending);
+        if (code == NODE_EXIT_OK && chain->at.id != 0)
+            follow_era(r, chain);
     }
     return code;
 }

@@ -53,6 +53,7 @@ struct relayer_position {
 struct relayer_chain {
     struct layer at;
     struct relayer_sending sending;
+    uint64_t era; /* the latest that its node has been in */
     /* Requests that the chain has to consume before L1 is asked for more; UINT64_MAX: not read. */
     uint64_t barrier;
     uint64_t barrier_ms; /* when it was read */

@@ -2,8 +2,9 @@
  *
  *     HOME/relay/HASH.next   the source's first batch with unfinished work, in decimal
  *
- * HASH covers the source, the destinations and the tokens, since other transfers are skipped.  The
- * file only saves time: without it the scan begins at batch 0. */
+ * HASH covers the source, the destinations and the tokens, since other transfers are skipped, and
+ * each destination's era from 1 on, since a new one may drop deliveries.  The file only saves time:
+ * without it the scan begins at batch 0. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -30,9 +31,13 @@ static void begin_scan(const struct relayer *r, struct relayer_chain *source)
     size_t len;
     td_keccak_init(&k);
     td_keccak_update(&k, source->at.genesis.b, TD_HASH_BYTES);
-    for (uint32_t i = 0; i < r->base.count; i++)
-        if (r->chains[i].at.id != 0)
-            td_keccak_update(&k, r->chains[i].at.genesis.b, TD_HASH_BYTES);
+    for (uint32_t i = 0; i < r->base.count; i++) {
+        const struct relayer_chain *chain = &r->chains[i];
+        if (chain->at.id != 0)
+            td_keccak_update(&k, chain->at.genesis.b, TD_HASH_BYTES);
+        if (chain != source && chain->era != 0)
+            td_keccak_update(&k, &chain->era, sizeof chain->era);
+    }
     td_keccak_update(&k, r->tokens, r->token_count * sizeof r->tokens[0]);
     td_keccak_final(&k, &hash);
     td_hash_print(text, &hash);

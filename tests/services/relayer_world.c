@@ -24,6 +24,7 @@
 #define BATCH_ITEMS_MAX 8192u
 #define PAGE_ITEMS 256u
 #define CALL_BYTES 4096u
+#define ERA_WORDS 15u
 #define BRIDGE 0xb0u
 #define L1_BLOCK_S 12u
 
@@ -78,7 +79,7 @@ static struct {
     /* By source and destination: as L1 has requested, and as the destination knows. */
     struct route requested[LAYERS][LAYERS], arrived[LAYERS][LAYERS];
     uint64_t requests[LAYERS], consumed[LAYERS], arrival_s[LAYERS];
-    uint64_t finalized[LAYERS];
+    uint64_t finalized[LAYERS], era[LAYERS];
     uint32_t sizes[LAYERS][BATCHES_MAX];
     struct world_transfer *batches[LAYERS][BATCHES_MAX][BATCH_ITEMS_MAX];
 } w;
@@ -182,6 +183,8 @@ static uint64_t view(uint32_t layer, const struct td_addr *to, const uint8_t *da
         return w.arrived[word_at(data, 0)][layer].roots[word_at(data, 1)];
     if (is_call(data, "relayed(uint64,address)"))
         return w.arrived[word_at(data, 0)][layer].relayed[word_at(data, 1)];
+    if (is_call(data, "currentEra()"))
+        return w.era[chain];
     if (is_call(data, "origin()"))
         return w.requests[chain];
     if (is_call(data, "introduced(uint64)") || is_call(data, "announced(uint64)"))
@@ -289,7 +292,9 @@ enum td_error fake_l1_rpc_read(struct l1_rpc *r, const struct l1_rpc_call *call,
 {
     const struct td_wei word = td_wei_of_u64(view(r->layer, &call->to, call->data.ptr));
     (void)at, (void)cap;
-    *len = is_call(call->data.ptr, "origin()") ? 3u * TD_WEI_BYTES : TD_WEI_BYTES;
+    *len = (size_t)TD_WEI_BYTES * (is_call(call->data.ptr, "currentEra()") ? ERA_WORDS
+                                   : is_call(call->data.ptr, "origin()")   ? 3u
+                                                                           : 1u);
     memset(out, 0, *len);
     td_wei_encode(out, &word);
     return reach(r);
@@ -358,6 +363,8 @@ static json_t *answer_to(uint32_t layer, const char *method, const char *params)
         return json_pack("{ss}", "status",
                          strtoull(params + 2, NULL, 16) < w.consumed[layer] ? "executed"
                                                                             : "waiting");
+    if (strcmp(method, "tandem_status") == 0)
+        return json_pack("{so}", "era", quantity(world.node_era[layer]));
     if (strcmp(method, "tandem_l1Contracts") == 0)
         return json_pack("{so}", "chain", json_sprintf("0x%040x", layer));
     if (strcmp(method, "eth_getBlockByNumber") == 0)
@@ -472,6 +479,18 @@ struct world_transfer *world_send(uint32_t count, struct world_transfer like)
 void world_finalize(uint32_t chain)
 {
     w.finalized[chain]++;
+}
+
+void world_begin_era(uint32_t chain)
+{
+    world.node_era[chain] = ++w.era[chain];
+    w.consumed[chain] = 0;
+    w.arrival_s[chain] = world.now_s + WORLD_RELAY_S;
+    for (uint32_t source = 1; source < LAYERS; source++)
+        w.arrived[source][chain] = (struct route){};
+    for (uint32_t i = 0; i < world.count; i++)
+        if (world.transfers[i].destination == chain)
+            world.transfers[i].outcome = WORLD_OPEN;
 }
 
 int world_relay(uint64_t seconds, const char *flag, const char *value)

@@ -32,9 +32,10 @@ struct world_transfer {
 struct world {
     uint64_t now_s;
     bool silent[1 + WORLD_CHAINS], halted[1 + WORLD_CHAINS];
-    bool denies[1 + WORLD_CHAINS]; /* that it has any root or announcement */
-    bool frozen;                   /* endpoints answer with one block for ever */
-    void (*each_round)(void);      /* or NULL */
+    bool denies[1 + WORLD_CHAINS];       /* that it has any root or announcement */
+    uint64_t node_era[1 + WORLD_CHAINS]; /* as its node says */
+    bool frozen;                         /* endpoints answer with one block for ever */
+    void (*each_round)(void);            /* or NULL */
     uint32_t count;
     struct world_transfer transfers[WORLD_TRANSFERS_MAX];
     /* Counts. */
@@ -53,6 +54,9 @@ void world_reset(void);
 struct world_transfer *world_send(uint32_t count, struct world_transfer like);
 /* The open batch ends and is final. */
 void world_finalize(uint32_t chain);
+/* The chain drops all its blocks for a new era, and takes WORLD_RELAY_S to consume its requests
+ * again. */
+void world_begin_era(uint32_t chain);
 /* `tandem relay` for all chains with up to two more words, or NULL.  It gets SIGTERM after
  * `seconds`. Returns the exit code. */
 int world_relay(uint64_t seconds, const char *flag, const char *value);

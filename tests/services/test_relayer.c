@@ -127,6 +127,50 @@ Test(relayer, bad_options_are_refused)
     }
 }
 
+/* ---- eras */
+
+static void begin_an_era_after_an_hour(void)
+{
+    if (world.now_s > HOUR && world.node_era[2] == 0) {
+        cr_assert_eq(world_delivered(), 2);
+        world_begin_era(2);
+    }
+}
+
+Test(relayer, deliveries_that_an_era_drops_are_made_again_without_another_relay)
+{
+    SEND(1, 1, 2, .token = 0);
+    SEND(1, 1, 3, .token = 0);
+    world_finalize(1);
+    world.each_round = begin_an_era_after_an_hour;
+    run(2u * HOUR);
+    cr_expect(world_delivered() == 2 && world.transactions == 5);
+    world_begin_era(2); /* while it does not run */
+    run(HOUR);
+    cr_expect(world_delivered() == 2 && world.transactions == 6 && world.relays == 2);
+    run(60);
+    cr_expect_gt(world.first_batch, 0, "the era has a cursor");
+}
+
+static void fall_back_an_era(void)
+{
+    world.node_era[2] = 0;
+}
+
+Test(relayer, a_node_in_another_era_is_reported)
+{
+    SEND(1, 1, 2, .token = 0);
+    world_finalize(1);
+    run(HOUR);
+    world.node_era[2] = 1;
+    run(60);
+    cr_expect(logged("which L1 has not begun") && world.first_batch > 0, "%s", world.log);
+    world_begin_era(2);
+    world.each_round = fall_back_an_era;
+    run(HOUR);
+    cr_expect(logged("has gone back to era 0") && world_delivered() == 0, "%s", world.log);
+}
+
 /* ---- more transfers than it holds in memory */
 
 Test(relayer, a_backlog_is_delivered_whole)
