@@ -309,6 +309,25 @@ static bool add_off_tree(const struct context *c, const struct node_rebuild_opti
     return !added.lacks_off_tree && is_up_to_date(c, &state->at);
 }
 
+/* With --snapshot, a home without a database begins with that. */
+static enum td_error rebuild(struct context *c, const struct node_rebuild_options *options,
+                             struct node_rebuild_result *result)
+{
+    struct node_rebuild_options draft = *options;
+    *result = (struct node_rebuild_result){.why = ""};
+    draft.before_off_chain = NULL; /* a snapshot's database is not in place by then */
+    c->printed_ns = td_clock_mono_ns(&c->clock);
+    c->printed_slots = 0;
+    const enum td_error err = c->flags->snapshot == NULL
+                                  ? TD_OK
+                                  : node_rebuild_from_snapshot(&draft, c->flags->snapshot, result);
+    if (err == TD_E_UNSUPPORTED || (err == TD_OK && result->lacks_off_tree))
+        node_cli_warn(c->flags->cli, c->flags->err, "going on without the snapshot: %s",
+                      result->why);
+    c->printed_slots = 0;
+    return err == TD_OK || err == TD_E_UNSUPPORTED ? node_rebuild(options, result) : err;
+}
+
 static int fill_database(struct context *c, struct node_rebuild_progress *out)
 {
     const struct node_cli *cli = c->flags->cli;
@@ -327,25 +346,17 @@ static int fill_database(struct context *c, struct node_rebuild_progress *out)
                .archive = c->archive,
                .off_wait_ns = OFF_WAIT_NS},
         .progress = on_progress,
+        .before_off_chain = print_second_pass,
         .ctx = c};
-    struct node_rebuild_result result = {.why = ""};
+    struct node_rebuild_result result;
     node_cli_path(c->database, cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
     node_home_archive_path(c->archive, cli);
-    c->printed_ns = td_clock_mono_ns(&c->clock);
-    enum td_error err = c->flags->snapshot == NULL
-                            ? TD_OK
-                            : node_rebuild_from_snapshot(&options, c->flags->snapshot, &result);
-    if (err == TD_E_UNSUPPORTED || (err == TD_OK && result.lacks_off_tree))
-        node_cli_warn(cli, c->flags->err, "going on without the snapshot: %s", result.why);
-    c->printed_slots = 0;
-    options.before_off_chain = print_second_pass; /* a snapshot's database is not in place before */
-    if (err == TD_OK || err == TD_E_UNSUPPORTED)
-        err = node_rebuild(&options, &result);
+    enum td_error err = rebuild(c, &options, &result);
     if (err == TD_E_EXISTS && c->flags->replace) {
         const int code = set_aside(c, result.why);
         if (code != NODE_EXIT_OK)
             return code;
-        err = node_rebuild(&options, &result);
+        err = rebuild(c, &options, &result);
     } else if (err == TD_E_EXISTS && result.went_on && add_off_tree(c, &options, &result)) {
         err = TD_OK;
     }

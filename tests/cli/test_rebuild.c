@@ -26,6 +26,7 @@ static struct td_log silent = {.level = TD_LOG_ERROR};
 static struct node_l1_at l1;
 static char said[4096];
 static bool replaces;
+static char *source_flag = "--from";
 static struct node_era_mark mark = {.era = 1};
 
 /* All batches but the last change the off-chain tree.  The bed's folder is the home. */
@@ -127,8 +128,8 @@ static void add_own_block(const struct td_bytes *entries, uint32_t count)
 
 static void expect_rebuild(char *batches, int code, const char *part)
 {
-    char *words[] = {"rebuild",   "--from-l1",     "--home",   bed->folder,
-                     "--l1",      server.stub.url, "--from",   server.stub.url,
+    char *words[] = {"rebuild",   "--from-l1",     "--home",    bed->folder,
+                     "--l1",      server.stub.url, source_flag, server.stub.url,
                      "--batches", batches,         "--replace"};
     FILE *out = fmemopen(said, sizeof said, "w");
     const int got =
@@ -264,6 +265,16 @@ Test(off_chain, a_replaced_database_is_rebuilt_with_the_kept_chunks)
     replaces = true;
     expect_rebuild("2", NODE_EXIT_OK, ".replaced-");
     cr_expect(has_tree());
+}
+
+Test(off_chain, a_replacement_begins_with_the_snapshot)
+{
+    make_database(BATCHES, true);
+    replaces = true;
+    source_flag = "--snapshot";
+    expect_rebuild("2", NODE_EXIT_NO_INPUT, "this member offers none");
+    source_flag = "--from";
+    expect_rebuild("2", NODE_EXIT_OK, "after 2 batches");
 }
 
 /* The database is in rows now.  `aside` is the pattern of the old one's suffix, or NULL. */
