@@ -46,6 +46,11 @@ bool gov_print_call(struct l1_session *s, const struct l1_call *call)
         return session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
     if (!s->cli->json)
         fprintf(s->out, "to    %s\ndata  %s\n", to, text_of(s->result, "data"));
+    if (!td_wei_is_zero(&call->value)) {
+        session_put_amount(s->result, "value", &call->value);
+        if (!s->cli->json)
+            fprintf(s->out, "value %s wei\n", text_of(s->result, "value"));
+    }
     return true;
 }
 

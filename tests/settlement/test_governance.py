@@ -417,6 +417,8 @@ class Gov(Case):
         self.l1.pass_time(listed["delay"])
         execute = "gov", "execute", listed["operations"][0]["id"], "--value"
         self.refused("takes 9ether less", *execute, "10ether", sender=STRANGER)
+        self.assertEqual(self.tandem(*execute, "1ether", "--print").get("value"), str(ETHER))
+        self.assertIn(f"\nvalue {ETHER} wei\n", self.text(*execute, "1ether", "--print").stdout)
         self.tandem(*execute, "1ether", sender=STRANGER)
         self.refused("has been executed or cancelled since", *schedule, sender=PROPOSER)
         self.assertEqual((self.l1.balance(payee), self.tandem("gov", "list")["operations"]), (ETHER, []))
