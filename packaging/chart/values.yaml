@@ -10,6 +10,10 @@ genesis: ""
 # Options for every process of Tandem, such as `log.format: json`.  Each part below takes `options` too.
 options: {}
 
+# Files for every process of Tandem, such as the CA of a job store: a pod's `volumes` and a container's `volumeMounts`.
+extraVolumes: []
+extraVolumeMounts: []
+
 validator:
   # The Secrets with the homes of the node and of its standby, if it has one.  Empty: no validator.
   nodes: []
@@ -61,6 +65,9 @@ workers:
   maxReplicas: 0
   readyJobsPerWorker: 16
   options: {}
+  # Files for workers alone, such as that of `prover.setup`.
+  extraVolumes: []
+  extraVolumeMounts: []
   resources:
     requests: {cpu: "8", memory: 16Gi}
   nodeSelector: {}

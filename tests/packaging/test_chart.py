@@ -133,6 +133,26 @@ class Chart(unittest.TestCase):
         self.assertEqual([variables(worker)[f"TANDEM_PROVER_{key}"] for key in ("MODE", "DEVICES")], ["cuda", "0,1"])
         self.assertNotIn("replicas", self.all["Deployment/v-worker"]["spec"], "an upgrade would undo the scaling")
 
+    def tandem_containers(self, found):
+        return [(name, pod, container) for name, one in found.items() if "spec" in one and (pod := pod_of(one))
+                for container in pod["containers"] + pod.get("initContainers", []) if container["image"] == "tandem"]
+
+    def test_options_reach_every_process(self):
+        for name, _, container in self.tandem_containers(self.all):
+            self.assertIn({"name": "TANDEM_STORAGE_CACHE_BYTES", "value": "4294967296"}, container.get("env", []), name)
+
+    def test_extra_volumes_are_for_every_process_or_for_workers(self):
+        found = objects(*ALL, "backup.restore=true", *(
+            f"{part}{setting}" for part, name in (("", "ca"), ("workers.", "setup")) for setting in (
+                f"extraVolumes[0].name={name}", f"extraVolumes[0].configMap.name={name}",
+                f"extraVolumeMounts[0].name={name}", f"extraVolumeMounts[0].mountPath=/{name}")))
+        containers = self.tandem_containers(found)
+        self.assertEqual(len({name for name, _, _ in containers}), 6)
+        for name, pod, container in containers:
+            for extra, wanted in ("ca", True), ("setup", name == "Deployment/v-worker"):
+                self.assertEqual({"name": extra, "configMap": {"name": extra}} in pod["volumes"], wanted, name)
+                self.assertEqual({"name": extra, "mountPath": f"/{extra}"} in container["volumeMounts"], wanted, name)
+
     def test_only_peers_reach_a_validator_by_default(self):
         for part, ports in (("node", {30645: "all"}), ("signer", {30646: [own("node")]}), ("worker", {}), ("fleet", {}),
                             ("jobs", {5432: [own("node"), own("worker"), own("fleet")]})):

@@ -91,11 +91,13 @@ securityContext:
 - {name: data, mountPath: /var/lib/tandem}
 - {name: files, mountPath: /etc/tandem, readOnly: true}
 - {name: tmp, mountPath: /tmp}
+{{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 0 }}{{ end }}
 {{- end }}
 
 {{- define "tandem.homeVolumes" -}}
 - {name: files, configMap: {name: {{ .Release.Name }}-files}}
 - {name: tmp, emptyDir: {}}
+{{- with .Values.extraVolumes }}{{ toYaml . | nindent 0 }}{{ end }}
 {{- end }}
 
 {{/* Takes a part's `storage`. */}}

@@ -33,6 +33,8 @@ spec:
             - name: backup
               {{- include "tandem.container" .Values.image | nindent 14 }}
               command: [bash, /etc/tandem/backup.sh, "{{ .Values.backup.keep }}"]
+              env:
+                {{- include "tandem.env" (list $ dict dict) | nindent 16 }}
               volumeMounts:
                 {{- include "tandem.homeMounts" . | nindent 16 }}
                 - {name: backups, mountPath: /backups}

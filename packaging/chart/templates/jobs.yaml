@@ -33,7 +33,8 @@ spec:
             - {name: tmp, mountPath: /tmp}
             - {name: password, mountPath: /run/tandem, readOnly: true}
       volumes:
-        {{- include "tandem.homeVolumes" . | nindent 8 }}
+        - {name: files, configMap: {name: {{ .Release.Name }}-files}}
+        - {name: tmp, emptyDir: {}}
         - {name: password, secret: {secretName: {{ quote .Values.jobStore.secret }}, defaultMode: 288}} # 0440
 ---
 apiVersion: v1

@@ -45,9 +45,11 @@ spec:
           resources: {{ toJson $resources }}
           volumeMounts:
             {{- include "tandem.homeMounts" . | nindent 12 }}
+            {{- with $workers.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         {{- include "tandem.homeVolumes" . | nindent 8 }}
         - {name: data, emptyDir: {}}
+        {{- with $workers.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
 {{- if $scales }}
 ---
 apiVersion: autoscaling/v2
@@ -95,6 +97,7 @@ spec:
           {{- include "tandem.container" .Values.image | nindent 10 }}
           args: [prover, fleet, serve]
           env:
+            {{- include "tandem.env" (list $ dict dict) | nindent 12 }}
             {{- include "tandem.jobStoreEnv" . | nindent 12 }}
           ports:
             - {name: ops, containerPort: 9645}
@@ -103,4 +106,6 @@ spec:
             timeoutSeconds: 10
           resources:
             requests: {cpu: 10m, memory: 64Mi}
+          volumeMounts: {{ .Values.extraVolumeMounts | default list | toJson }}
+      volumes: {{ .Values.extraVolumes | default list | toJson }}
 {{- end }}
