@@ -21,7 +21,8 @@ GPU_FN struct selectors selectors_on(const struct gpu_coset *c, uint32_t log_row
 
 GPU_FN const uint32_t *column_of(const struct gpu_table *table, uint32_t operand)
 {
-    const uint32_t *first = operand & GPU_COLUMN_FIXED ? GPU_AT(const uint32_t, table->fixed) : GPU_AT(const uint32_t, table->main);
+    const uint32_t *first = operand & GPU_COLUMN_FIXED ? GPU_AT(const uint32_t, table->fixed)
+                                                       : GPU_AT(const uint32_t, table->main);
     return first + ((size_t)(operand % GPU_COLUMN) << table->log_rows);
 }
 

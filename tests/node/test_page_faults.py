@@ -130,6 +130,7 @@ class Chain(Faults):
             page.answer(**question)
             page.awaits(".route", f"Spending money{left} ETH")
             until("the notice has gone", lambda: not page.read("#question"))
+        self.assertIn("Spending money1.5 ETH", "".join(page.texts(".route")))
 
     def test_2_a_message_of_the_portal_goes_when_the_user_moves_on(self):
         page = self.browser
