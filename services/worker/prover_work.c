@@ -527,6 +527,9 @@ static enum td_error serve(struct worker *w, bool *has_served, struct store_erro
             await_job(w);
         }
     }
+    /* A thread that was idle when the card was lost must not stay listed as able to use it. */
+    if (w->device.usable && !gpu_is_usable(&c->gpu))
+        report(w, (struct gpu_counts){0});
     return err == TD_E_NOTFOUND ? TD_OK : err;
 }
 
