@@ -13,6 +13,8 @@
  * front-run   the same; it also prints plaintexts, and puts a transaction in front of them
  * no-shares   sends no decryption shares
  * garble      sends a frame of an unknown kind behind each proposal
+ * newer       proposes the next protocol version
+ * flood       sends its first vote to one peer, again and again, until that is beyond any quota
  * twin        two processes with one key, both honest (twin.c)
  *
  * 1. It signs with its own key only, and past the sign guard.
@@ -35,6 +37,8 @@ enum byz_kind {
     BYZ_FRONT_RUN,
     BYZ_NO_SHARES,
     BYZ_GARBLE,
+    BYZ_NEWER,
+    BYZ_FLOOD,
 };
 
 /* BYZ_NONE for an unknown name. */

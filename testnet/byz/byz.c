@@ -1,5 +1,6 @@
 #include "node/shell/byz.h"
 
+#include <event2/event.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +10,15 @@
 static struct {
     enum byz_kind kind;
     bool speaking; /* what is sent meanwhile is meant as it is */
+    struct {
+        struct bft_msg vote;
+        uint32_t peer, bursts;
+    } flood;
 } state;
+
+/* Together they are half as much again as a peer's quota of votes. */
+constexpr uint32_t BURSTS = 200;
+constexpr uint32_t BURST_FRAMES = 500;
 
 static const char *const NAMES[] = {[BYZ_NONE] = "",
                                     [BYZ_EQUIVOCATE] = "equivocate",
@@ -21,7 +30,9 @@ static const char *const NAMES[] = {[BYZ_NONE] = "",
                                     [BYZ_REORDER] = "reorder",
                                     [BYZ_FRONT_RUN] = "front-run",
                                     [BYZ_NO_SHARES] = "no-shares",
-                                    [BYZ_GARBLE] = "garble"};
+                                    [BYZ_GARBLE] = "garble",
+                                    [BYZ_NEWER] = "newer",
+                                    [BYZ_FLOOD] = "flood"};
 
 enum byz_kind byz_kind_parse(const char *name)
 {
@@ -189,6 +200,14 @@ static bool propose_bad_qc(struct node_shell *s, const struct bft_msg *m)
     return true;
 }
 
+static void propose_newer(struct node_shell *s, const struct bft_msg *m)
+{
+    struct bft_msg other = *m;
+    other.u.proposal.header.upgrades++;
+    reseal(s, &other.u.proposal);
+    say(s, BFT_NO_PEER, &other);
+}
+
 static void garble(struct node_shell *s, const struct bft_msg *m)
 {
     static const uint8_t FRAME[] = {P2P_CONTROL_FIRST - 1u, 0};
@@ -217,7 +236,11 @@ static bool lead(struct node_shell *s, const struct bft_msg *m)
     case BYZ_GARBLE:
         garble(s, m);
         return true;
+    case BYZ_NEWER:
+        propose_newer(s, m);
+        return true;
     case BYZ_NONE:
+    case BYZ_FLOOD:
     case BYZ_AMNESIA:
     case BYZ_TWIN:
     case BYZ_REORDER:
@@ -253,6 +276,33 @@ static bool forget_lock(struct node_shell *s, uint32_t peer, const struct bft_ms
     return true;
 }
 
+static void on_burst(evutil_socket_t, short, void *ctx)
+{
+    struct node_shell *s = ctx;
+    struct node_blob *frame = shell_encode_msg(&state.flood.vote);
+    struct p2p_body *body = frame != NULL ? p2p_body_new(node_blob_view(frame)) : NULL;
+    node_blob_drop(frame);
+    if (body == NULL)
+        return;
+    for (uint32_t i = 0; i < BURST_FRAMES; i++)
+        p2p_send(s->net, state.flood.peer, P2P_CONSENSUS, 0, body);
+    p2p_body_drop(body);
+    if (++state.flood.bursts < BURSTS)
+        (void)event_base_once(s->o.base, -1, EV_TIMEOUT, on_burst, s,
+                              &(struct timeval){.tv_usec = 2000});
+}
+
+static void begin_flood(struct node_shell *s, const struct bft_msg *vote)
+{
+    for (uint32_t i = 0; i < BFT_PEERS_MAX && state.flood.bursts == 0; i++) {
+        if (!s->peers[i].up)
+            continue;
+        state.flood.vote = *vote;
+        state.flood.peer = i;
+        on_burst(-1, 0, s);
+    }
+}
+
 bool byz_send(struct node_shell *s, uint32_t peer, const struct bft_msg *m)
 {
     if (state.speaking || state.kind == BYZ_NONE || s->o.key == NULL)
@@ -265,6 +315,8 @@ bool byz_send(struct node_shell *s, uint32_t peer, const struct bft_msg *m)
         return attest_bad_root(s, peer, m);
     if (m->kind == BFT_MSG_TIMEOUT && state.kind == BYZ_AMNESIA)
         return forget_lock(s, peer, m);
+    if (m->kind == BFT_MSG_VOTE && state.kind == BYZ_FLOOD)
+        begin_flood(s, m);
     return false;
 }
 

@@ -18,7 +18,8 @@ int main(int argc, char **argv)
     if (kind == BYZ_NONE || strcmp(argv[2], "--home") != 0) {
         fprintf(stderr,
                 "usage: tandem-byz equivocate|withhold|bad-root|bad-qc|amnesia|twin|reorder|"
-                "front-run|no-shares|garble --home HOME [OPTION]…\nA validator that lies; `tandem "
+                "front-run|no-shares|garble|newer|flood --home HOME [OPTION]…\nA validator that "
+                "lies; `tandem "
                 "testnet fault "
                 "byz` starts it\n");
         return NODE_EXIT_USAGE;

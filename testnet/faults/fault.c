@@ -391,7 +391,7 @@ bool testnet_byz_word(const char *text)
 {
     static const char *const words[] = {"equivocate", "withhold", "bad-root", "bad-qc",
                                         "amnesia",    "twin",     "reorder",  "front-run",
-                                        "no-shares",  "garble"};
+                                        "no-shares",  "garble",   "newer",    "flood"};
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
         if (strcmp(text, words[i]) == 0)
             return true;
@@ -414,6 +414,8 @@ bool testnet_service_fault_parse(struct testnet_fault *f, const char *text)
         {TESTNET_FAULT_L1, "bad-logs", NULL},
         {TESTNET_FAULT_L1, "pool-full", NULL},
         {TESTNET_FAULT_L1, "tx-size", " "},
+        {TESTNET_FAULT_L1, "no-blobs", NULL},
+        {TESTNET_FAULT_L1, "no-forwarder", NULL},
         {TESTNET_FAULT_L1, "mine", " "},
         {TESTNET_FAULT_L1, "log-range", " "},
         {TESTNET_FAULT_L1, "log-results", " "},

@@ -56,8 +56,9 @@ enum testnet_fault_kind {
     "     outage|drop-tx [n1]          it does not answer; it loses what is sent\n"                \
     "     lag 20|lie [n1]              nodes see it 20 blocks late; with another inbox\n"          \
     "     fork|bad-logs [n1]           its blocks have other hashes; deposits other values\n"      \
-    "     pool-full [n1]               it refuses every transaction\n"                             \
+    "     pool-full|no-blobs [n1]      it refuses every transaction; blobs\n"                      \
     "     tx-size 300 [n1]             or those of more bytes\n"                                   \
+    "     no-forwarder [n1]            it estimates no refund\n"                                   \
     "     mine 96                      so many blocks come at once\n"                              \
     "     log-range 10 [n1]            eth_getLogs spans at most so many blocks\n"                 \
     "     log-results 100 [n1]         and returns at most so many logs\n"                         \
@@ -164,7 +165,8 @@ bool testnet_rate_parse(uint64_t *out_bps, const char *text);
 #define TESTNET_DISK_WORDS "full eio slow torn flip flip-guard rot lose-chain"
 bool testnet_disk_word(const char *text);
 #define TESTNET_BYZ_WORDS                                                                          \
-    "equivocate withhold bad-root bad-qc amnesia twin reorder front-run no-shares garble"
+    "equivocate withhold bad-root bad-qc amnesia twin reorder front-run no-shares garble newer "   \
+    "flood"
 bool testnet_byz_word(const char *text);
 /* "reorg 3", "crash": word and amount of a fault of f->kind, TESTNET_FAULT_L1 or later. */
 bool testnet_service_fault_parse(struct testnet_fault *f, const char *text);

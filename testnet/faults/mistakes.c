@@ -1,6 +1,7 @@
 #define _POSIX_C_SOURCE 200809L
 #include "testnet/faults/mistakes.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@
 #include "chain/genesis/genesis.h"
 #include "common/keys/keystore.h"
 #include "home/home.h"
+#include "l1/era/unproven.h"
 #include "testnet/faults/fault.h"
 #include "testnet/faults/links.h"
 #include "testnet/network/process.h"
@@ -26,7 +28,9 @@
 #define NOBODY "0900000000000000000000000000000000000000000000000000000000000000"
 #define EMPTY_KEY "fault/empty.key"
 #define ENVELOPE_KEY "keys/envelope.key"
+#define ARCHIVE "data/l1"
 constexpr size_t VALUE_BYTES = 256;
+constexpr size_t GENESIS_BYTES_MAX = 64u << 20;
 
 struct home {
     const struct testnet *t;
@@ -135,26 +139,107 @@ static int open_envelope_key(struct home h, bool begins)
     return chmod(path, begins ? 0644 : 0600) == 0 || errno == ENOENT ? 0 : -1;
 }
 
+static int write_text(struct home h, const char *folder, const char *name, const char *text)
+{
+    char path[NODE_PATH_BYTES];
+    const struct td_bytes content = td_bytes_of_text(text);
+    testnet_path(path, h.t, h.node, folder);
+    if (td_folder_make(path, NULL) != 0)
+        return -1;
+    (void)snprintf(path + strlen(path), sizeof path - strlen(path), "/%s", name);
+    return td_file_replace(path, 0600, &content, 1);
+}
+
+static int remove_file(struct home h, const char *name)
+{
+    char path[NODE_PATH_BYTES];
+    testnet_path(path, h.t, h.node, name);
+    return td_folder_remove(path) == 0 || errno == ENOENT ? 0 : -1;
+}
+
+/* The first address gets one capital.  It means the same, but its checksum is wrong. */
+static int edit_genesis(struct home h, bool begins)
+{
+    char path[NODE_PATH_BYTES];
+    size_t len;
+    testnet_path(path, h.t, h.node, "genesis.json");
+    char *text = (char *)td_file_read(path, GENESIS_BYTES_MAX, &len), *at = text;
+    int result = text != NULL ? set_aside(path, h, "genesis.json", begins) : -1;
+    if (result == 0 && begins) {
+        while ((at = strstr(at, "\"0x")) != NULL && strcspn(++at, "\"") != TD_ADDR_TEXT_BYTES - 1u)
+            continue;
+        if (at != NULL && (at = strpbrk(at, "abcdef\"")) != NULL)
+            *at = (char)toupper((unsigned char)*at);
+        const struct td_bytes content = td_bytes_of(text, len);
+        result = td_file_replace(path, 0644, &content, 1);
+    }
+    free(text);
+    return result;
+}
+
+/* The copy of a backup was cut short: the job store is missing, and that of release 0.1 and an
+ * unsent proof have only their first bytes.  Only a daemon that proves reads them. */
+static int restore_half(struct home h, bool begins)
+{
+    if (!begins)
+        return remove_file(h, "data/proofs.db");
+    return remove_file(h, "data/jobs.db-wal") || remove_file(h, "data/jobs.db-shm") ||
+                   remove_file(h, "data/jobs.db") ||
+                   write_text(h, "data", "proofs.db", "SQLite format") ||
+                   write_text(h, ARCHIVE "/unsent", "00000000000000000001-0000000000000000", "0")
+               ? -1
+               : 0;
+}
+
+/* Returns NULL if it cannot be read. */
+static struct node_genesis *load_genesis(struct home h)
+{
+    char path[NODE_PATH_BYTES];
+    struct node_genesis_error why;
+    struct node_genesis *g = calloc(1, sizeof *g);
+    TD_ASSERT(g != NULL);
+    testnet_path(path, h.t, h.node, "genesis.json");
+    if (node_genesis_load(g, path, &why) == TD_OK)
+        return g;
+    free(g);
+    return NULL;
+}
+
+static void free_genesis(struct node_genesis *g)
+{
+    if (g != NULL)
+        node_genesis_free(g);
+    free(g);
+}
+
 /* Returns false if that node is no validator of the genesis. */
 static bool find_founder(struct td_addr *out, struct td_hash *genesis, struct home h)
 {
-    char path[NODE_PATH_BYTES], name[16];
-    struct node_genesis_error why;
-    struct node_genesis *g = calloc(1, sizeof *g);
+    char name[16];
+    struct node_genesis *g = load_genesis(h);
     bool is_found = false;
-    TD_ASSERT(g != NULL);
-    testnet_path(path, h.t, h.node, "genesis.json");
     (void)snprintf(name, sizeof name, "n%" PRIu32, h.node);
-    if (node_genesis_load(g, path, &why) == TD_OK) {
+    for (uint32_t i = 0; g != NULL && i < g->validator_count && !is_found; i++) {
         *genesis = g->genesis_hash;
-        for (uint32_t i = 0; i < g->validator_count && !is_found; i++) {
-            *out = g->validators[i].member.addr;
-            is_found = strcmp(g->validators[i].name, name) == 0;
-        }
-        node_genesis_free(g);
+        *out = g->validators[i].member.addr;
+        is_found = strcmp(g->validators[i].name, name) == 0;
     }
-    free(g);
+    free_genesis(g);
     return is_found;
+}
+
+/* The mark of an endorsement in the first era, though the chain has not halted. */
+static int endorse(struct home h, bool begins)
+{
+    char folder[NODE_PATH_BYTES];
+    if (!begins)
+        return remove_file(h, ARCHIVE "/endorsed");
+    struct node_genesis *g = load_genesis(h);
+    testnet_path(folder, h.t, h.node, ARCHIVE);
+    const bool is_written =
+        g != NULL && td_folder_make(folder, NULL) == 0 && node_endorsed_write(folder, g, 0);
+    free_genesis(g);
+    return is_written ? 0 : -1;
 }
 
 /* As the manual says, the operator makes a new one and never brings the old one back. */
@@ -178,19 +263,32 @@ static int lose_guard(struct home h, bool begins)
     return -1;
 }
 
-static int order_eviction(struct home h, bool begins)
+static int order_eviction(struct home h, uint32_t node, bool begins)
 {
     char folder[NODE_PATH_BYTES];
     struct td_addr validator;
     struct td_hash genesis;
-    const struct home victim = {h.t, (h.node + 1u) % h.t->validators};
+    const struct home victim = {h.t, node % h.t->validators};
     if (victim.node == h.node || !find_founder(&validator, &genesis, victim))
         return 0;
-    testnet_path(folder, h.t, h.node, "data/l1");
+    testnet_path(folder, h.t, h.node, ARCHIVE);
     if (begins)
         return td_folder_make(folder, NULL) == 0 ? node_evictions_order(folder, &validator) : -1;
     node_evictions_remove(folder, NODE_EVICTIONS_ORDERED, &validator);
     return 0;
+}
+
+static int evict_next(struct home h, bool begins)
+{
+    return order_eviction(h, h.node + 1u, begins);
+}
+
+/* All have the same victim, so they can be a quorum.  A file is where its signatures belong. */
+static int block_eviction(struct home h, bool begins)
+{
+    if (order_eviction(h, 1, begins) != 0 || remove_file(h, ARCHIVE "/evictions") != 0)
+        return -1;
+    return begins ? write_text(h, ARCHIVE, "evictions", "") : 0;
 }
 
 /* ---- the mistakes */
@@ -224,7 +322,12 @@ static const struct mistake {
     {"lost-envelope-key", .change = lose_envelope_key},
     {"open-envelope-key", .change = open_envelope_key},
     {"lost-guard", .change = lose_guard},
-    {"evict", .change = order_eviction},
+    {"evict", .change = evict_next},
+    {"blocked-eviction", .change = block_eviction},
+    {"endorse", .change = endorse},
+    {"edited-genesis", .change = edit_genesis},
+    {"half-restored", .settle = "--prover.mode=cpu", .change = restore_half},
+    {"only-blobs", .settle = "--l1.data=blobs"},
 };
 
 static const struct mistake *find(const char *word)

@@ -13,7 +13,8 @@
 #define TESTNET_MISTAKE_WORDS                                                                      \
     "no-l1 bad-address wrong-peer wrong-port wrong-seed false-relay unlisted-relay empty-account " \
     "small-budget small-backlog no-fee-limit late-index settle-twice stray-variable few-files "    \
-    "new-node-key lost-envelope-key open-envelope-key lost-guard evict"
+    "new-node-key lost-envelope-key open-envelope-key lost-guard evict blocked-eviction endorse "  \
+    "edited-genesis half-restored only-blobs"
 
 struct testnet_program;
 

@@ -47,6 +47,8 @@ static const struct wording {
             [GATEWAY_NO_FUNDS] = {200, -32000, "insufficient funds for gas * price + value$X"},
             [GATEWAY_POOL_FULL] = {200, -32000, "txpool is full"},
             [GATEWAY_OVERSIZED] = {200, -32000, "oversized data"},
+            [GATEWAY_NO_BLOBS] = {200, -32602,
+                                  "invalid argument 0: unknown field blobVersionedHashes"},
             [GATEWAY_TIMEOUT] = {200, -32002, "request timed out"},
             [GATEWAY_UNAVAILABLE] = {503, 0, "Service Unavailable"},
             [GATEWAY_BAD_GATEWAY] = {502, 0, "Bad Gateway"},

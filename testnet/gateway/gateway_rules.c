@@ -36,6 +36,8 @@ static void add_fault(struct gateway_rules *r, const struct testnet_fault *f)
         {"fork", &r->fork, NULL},
         {"bad-logs", &r->bad_logs, NULL},
         {"pool-full", &r->pool_full, NULL},
+        {"no-blobs", &r->no_blobs, NULL},
+        {"no-forwarder", &r->no_forwarder, NULL},
         {"tx-size", NULL, &r->tx_bytes_max},
         {"no-base-fee", &r->no_base_fee, NULL},
         {"fee-cap", &r->fee_cap, NULL},

@@ -37,6 +37,9 @@ static json_t *overrides_for(const struct gateway_call *c, const json_t *call)
 
 json_t *gateway_call_simulate(struct gateway_call *c)
 {
+    if (c->endpoint->rules.no_blobs &&
+        json_object_get(json_array_get(c->params, 0), "blobVersionedHashes") != NULL)
+        return gateway_call_refuse(c, GATEWAY_NO_BLOBS, (struct gateway_figures){0});
     json_t *overrides =
         json_array_size(c->params) < 4 ? overrides_for(c, json_array_get(c->params, 0)) : NULL;
     if (overrides != NULL) {
@@ -54,6 +57,11 @@ json_t *gateway_call_simulate(struct gateway_call *c)
 static uint64_t hex_bytes(const char *text)
 {
     return strlen(text) > 2 ? (strlen(text) - 2u) / 2u : 0;
+}
+
+static const char *data_of(const json_t *call)
+{
+    return gateway_text(call, json_object_get(call, "input") != NULL ? "input" : "data");
 }
 
 /* From prestateTracer's diff: `after` has what changed, `before` what was there. */
@@ -85,8 +93,7 @@ static bool reprice(struct gateway_call *c, uint64_t *gas, json_t *call, const j
     json_t *block = json_array_get(params, 1), *state = json_array_get(params, 2);
     struct gateway_growth growth = {0};
     const char *address, *to = gateway_text(call, "to");
-    const char *data =
-        gateway_text(call, json_object_get(call, "input") != NULL ? "input" : "data");
+    const char *data = data_of(call);
     json_t *account;
     json_t *diff =
         gateway_call_ask(c, "debug_traceCall",
@@ -109,9 +116,17 @@ static bool reprice(struct gateway_call *c, uint64_t *gas, json_t *call, const j
     return true;
 }
 
+/* The forwarder takes a selector and whole words, with the target's address behind them. */
+static bool is_forwarded(const json_t *call)
+{
+    return hex_bytes(data_of(call)) % 32u == 4u + TD_ADDR_BYTES;
+}
+
 json_t *gateway_call_estimate(struct gateway_call *c)
 {
     uint64_t gas;
+    if (c->endpoint->rules.no_forwarder && is_forwarded(json_array_get(c->params, 0)))
+        return gateway_call_refuse(c, GATEWAY_TIMEOUT, (struct gateway_figures){0});
     json_t *answer = gateway_call_simulate(c);
     if (!c->endpoint->rules.reprice || !testnet_quantity(&gas, json_object_get(answer, "result")))
         return answer;

@@ -17,7 +17,8 @@ static const struct alarm {
 } ALARMS[] = {
     {"T1110", .words = {"lost-guard", "no-sync"}},
     {"T1112", .liars_cause = true},
-    {"T1130", .words = {"evict"}},
+    {"T1130", .words = {"evict", "blocked-eviction"}},
+    {"T1142", .words = {"endorse"}},
     {"T1150", .liars_cause = true, .words = {"lost-envelope-key", "no-sync"}},
     {"T1205", .words = {"flip", "no-sync"}},
     {"T1403", .words = {"fork"}},

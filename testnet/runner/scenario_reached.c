@@ -58,7 +58,11 @@ static void note(json_t *reached, const char *key, int64_t ms, uint32_t node)
                                             node < SCENARIO_NODES_MAX ? json_integer(node) : NULL));
 }
 
-static void read_log(json_t *reached, const struct scenario_run *r, const char *path, uint32_t node)
+/* Of a liar's log only this counts, which the unchanged code of a twin writes. */
+#define KEY_USED_TWICE "code T1006"
+
+static void read_log(json_t *reached, const struct scenario_run *r, const char *path, uint32_t node,
+                     bool is_honest)
 {
     char key[KEY_BYTES], *line = NULL;
     size_t room;
@@ -67,7 +71,8 @@ static void read_log(json_t *reached, const struct scenario_run *r, const char *
         const bool is_json = strncmp(line, JSON_BEGIN, strlen(JSON_BEGIN)) == 0;
         const char *stamp = line + (is_json ? strlen(JSON_BEGIN) : 0);
         if (strlen(stamp) > TD_TIMESTAMP_TEXT_BYTES && stamp[TD_TIMESTAMP_TEXT_BYTES - 2u] == 'Z' &&
-            (is_json ? key_of_json : key_of)(key, line))
+            (is_json ? key_of_json : key_of)(key, line) &&
+            (is_honest || strcmp(key, KEY_USED_TWICE) == 0))
             note(reached, key, time_of(r, stamp), node);
     }
     if (log != NULL)
@@ -80,11 +85,11 @@ void scenario_find_reached(json_t *reached, const struct scenario_run *r)
     char path[NODE_PATH_BYTES], key[KEY_BYTES];
     for (uint32_t i = 0; i < TESTNET_DAEMONS; i++) {
         const uint32_t settle = i - testnet_service_daemon(TESTNET_SETTLE);
-        if (!testnet_daemon_home(path, &r->net, i) ||
-            (i < SCENARIO_NODES_MAX && !scenario_honest(r, i)))
+        if (!testnet_daemon_home(path, &r->net, i))
             continue;
         testnet_daemon_log(path, &r->net, i);
-        read_log(reached, r, path, settle < SCENARIO_NODES_MAX ? settle : i);
+        read_log(reached, r, path, settle < SCENARIO_NODES_MAX ? settle : i,
+                 i >= SCENARIO_NODES_MAX || scenario_honest(r, i));
     }
     for (uint32_t code = 0; code < sizeof r->daemons.exits; code++)
         if (r->daemons.exits[code] && snprintf(key, sizeof key, "exit %u", code) > 0)

@@ -6,7 +6,7 @@ import sys
 import unittest
 
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.paths import scratch
+from tests.lib.paths import ROOT, scratch
 from tests.lib.simulator import fault, obstacle, table
 from tools.lib.process import run
 
@@ -59,17 +59,30 @@ class Troubles(unittest.TestCase):
                    during("kill", 40, 0.2, "n2"), fault("busy", service="signer3", delay="6s", at="45s", for_="45s"))
 
     def test_a_liar_keeps_its_options_and_is_banned(self):
-        self.reach("1220 2005 2009", FOUR, table("node", options=["storage.form=log"]), user("pay", 5, nodes="n0"),
-                   during("disk", 0, 4, "n1", disk="flip"), during("byz", 1, 12, "n2", byz="garble"),
-                   during("byz", 14, 3, "n2", byz="twin"))
+        self.reach("1220 2005 2007 2009", FOUR, table("node", options=["storage.form=log"]), user("pay", 5, nodes="n0"),
+                   during("disk", 0, 4, "n1", disk="flip"), during("byz", 1, 3, "n2", byz="flood"),
+                   during("byz", 5, 12, "n2", byz="garble"), during("byz", 18, 3, "n2", byz="twin"))
+
+    def test_the_halt_of_a_twin_counts(self):
+        self.reach("1006", (ROOT / "testnet/scenarios/byz_twin.toml").read_text())
 
     def test_endpoints_and_mistakes_of_settlement(self):
-        self.reach("1092 1110 1114 1130 1401 1403 1410 1412 1415 1416 1420 4006 4007", ROLLUP,
+        self.reach("1092 1110 1114 1130 1401 1403 1410 1412 1415 1416 1420 4006 4007 4012", ROLLUP,
                    user("pay", 1), mistake("no-l1", 1, 12, "n1"),
                    mistake("settle-twice", 1, 12, "n2"), mistake("evict", 1, 12, "n3"), l1("fork", 14, 10, "n1"),
                    during("stop", 25, 0.2, "n1"), mistake("lost-guard", 15, 2, "n2"), mistake("empty-account", 28, 45),
                    l1("pool-full", 74, 20), l1("tx-size 300", 95, 20), during("submitter", 116, 0.2, what="kill"),
                    mistake("small-budget", 118, 45))
+
+    def test_files_that_operators_spoil_and_endpoints_that_cannot_estimate(self):
+        self.reach("1091 1131 1142 1425 4010 4013 5005", ROLLUP, user("pay", 1, nodes="n0"),
+                   mistake("edited-genesis", 0, 2, "n0"), mistake("endorse", 0, 4, "n1"),
+                   mistake("half-restored", 0, 4, "n2"), mistake("blocked-eviction", 5, 16),
+                   l1("no-blobs", 22, 36), mistake("only-blobs", 22, 35), l1("no-forwarder", 22, 50))
+
+    def test_a_leader_of_a_newer_version(self):
+        # Only a batch's first block may raise the version, and this liar leads the second epoch's.
+        self.reach("1116", FOUR, user("pay", 1, nodes="n0"), during("byz", 60, 10, "n1", byz="newer"))
 
     def test_a_sole_sequencer(self):
         both = "n0,n1"

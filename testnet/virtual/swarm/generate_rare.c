@@ -4,7 +4,7 @@
 
 #include "testnet/virtual/swarm/generate_internal.h"
 
-/* So each comes in about 20 of 200 seeds. */
+/* So each comes in about 16 of 200 seeds. */
 constexpr uint32_t TROUBLES = 3;
 constexpr uint32_t SHORT_MS = 4000;
 constexpr uint32_t BATCH_MS = 45'000; /* in which a batch closes, and each daemon has its turn */
@@ -74,6 +74,12 @@ static void exceed_fee_cap(struct generator *g, const char *what, uint32_t at_ms
 static void refuse(struct generator *g, const char *what, uint32_t at_ms, uint32_t for_ms)
 {
     write_what(g, "l1", what, at_ms, for_ms, own_nodes(g));
+}
+
+static void insist_on_blobs(struct generator *g, const char *what, uint32_t at_ms, uint32_t for_ms)
+{
+    write_what(g, "l1", "no-blobs", at_ms, for_ms + 1000u, all_nodes(g));
+    of_all(g, what, at_ms, for_ms);
 }
 
 /* A daemon keeps to the size that it has learnt for an hour, unless it is restarted. */
@@ -172,6 +178,12 @@ static const struct trouble RARE[] = {
     {"lost-guard", lose_guard, SHORT_MS}, /* twice, since few networks can spare a key */
     {"lost-guard", lose_guard, SHORT_MS},
     {"evict", of_one, 2u * LONGEST_MS},
+    {"blocked-eviction", of_all, 2u * LONGEST_MS},
+    {"endorse", of_one, SHORT_MS},
+    {"edited-genesis", of_one, SHORT_MS},
+    {"half-restored", of_one, LONGEST_MS},
+    {"only-blobs", insist_on_blobs, BATCH_MS},
+    {"no-forwarder", refuse, BATCH_MS},
     {"pool-full", refuse, BATCH_MS},
     {"tx-size 300", limit_size, BATCH_MS},
     {"fork", lie, 2u * LONGEST_MS},
@@ -185,13 +197,14 @@ static const struct trouble RARE[] = {
 
 void gen_rare_troubles(struct generator *g, uint32_t span_ms)
 {
-    static_assert(COUNT(RARE) < 32);
-    uint32_t rest = (1u << COUNT(RARE)) - 1u; /* each comes once: two evictions could be a quorum */
+    bool is_taken[COUNT(RARE)] = {}; /* each comes once: two evictions could be a quorum */
     for (uint32_t i = 0; i < TROUBLES && i < g->recipe->faults / 4u; i++) {
-        const uint32_t one = gen_one_of(g, rest);
-        const struct trouble *t = &RARE[__builtin_ctz(one)];
+        uint32_t one = below(g, COUNT(RARE));
+        while (is_taken[one])
+            one = below(g, COUNT(RARE));
+        const struct trouble *t = &RARE[one];
         const uint32_t for_ms = t->for_ms < span_ms ? t->for_ms : span_ms;
-        rest &= ~one;
+        is_taken[one] = true;
         t->write(g, t->what, below(g, span_ms - for_ms + 1u), for_ms);
     }
 }

@@ -168,9 +168,9 @@ static void write_poor_links(struct generator *g, uint32_t for_ms)
 /* Each lies in one way, and then in another.  It is a liar to the checks from its first lie on. */
 static void write_lies(struct generator *g, uint32_t span_ms)
 {
-    static const char *const LIES[] = {"equivocate", "equivocate", "withhold", "bad-root",
-                                       "bad-qc",     "amnesia",    "twin",     "reorder",
-                                       "front-run",  "no-shares",  "garble"};
+    static const char *const LIES[] = {
+        "equivocate", "equivocate", "withhold", "bad-root", "bad-qc", "amnesia", "twin", "reorder",
+        "front-run",  "no-shares",  "garble",   "newer",    "newer",  "flood",   "twin"};
     for (uint32_t rest = g->liars; rest != 0; rest &= rest - 1u) {
         const uint32_t at_ms = below(g, span_ms / 4u),
                        turn_ms = span_ms / 4u + 1000u + below(g, span_ms / 2u);
