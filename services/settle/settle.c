@@ -246,6 +246,7 @@ static int round_of(struct settle *s)
                     s->now.committed - 1);
     settle_alerts_step(s);
     settle_mock_look(s);
+    settle_committee_look(s);
     settle_due_step(s);
     settle_lag_step(s);
     settle_escape(s);

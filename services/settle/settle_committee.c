@@ -4,9 +4,11 @@
  * While the committee is absent it is still asked once for each batch, but waited for only if
  * enough members are working on it.  Otherwise the chain would commit one batch per wait. */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "services/settle/settle_internal.h"
+#include "settlement/client/scan.h"
 
 /* Empty on a rollup, which is asked only once.  False: L1 does not answer. */
 static bool read_committee(struct settle *s, struct node_l1_committee *out)
@@ -38,12 +40,50 @@ bool settle_reserve_for_proof(struct settle *s, struct l1_call *call)
     return true;
 }
 
-static void note_signed(struct settle *s, const struct settle_offer *o)
+static void note_signed(struct settle *s, uint64_t batch)
 {
     if (s->validium.fallback[0] != '\0')
         TD_LOG(s->config.log, TD_LOG_INFO, "settle", "the committee signs again",
-               TD_LOG_U64("batch", o->batch.closed.number));
+               TD_LOG_U64("batch", batch));
     s->validium.fallback[0] = '\0';
+}
+
+static bool shows_attested(const struct l1_log *log, uint64_t batch)
+{
+    struct abi_chain_data_attested_event whole;
+    struct abi_chain_off_chain_recorded_event off;
+    if (abi_chain_data_attested_event(&whole, log))
+        return whole.number == batch;
+    const struct l1_abi_room room = {malloc(log->data.len + 1u), log->data.len};
+    const bool shows = room.ptr != NULL && abi_chain_off_chain_recorded_event(&off, log, room) &&
+                       off.number == batch && !td_wei_is_zero(&off.members);
+    free(room.ptr);
+    return shows;
+}
+
+/* This node's own turn may be days away.  If L1 does not answer, the next commit is looked at. */
+void settle_committee_look(struct settle *s)
+{
+    static const struct l1_abi_entry *const EVENTS[] = {&ABI_CHAIN_DATA_ATTESTED_EVENT,
+                                                        &ABI_CHAIN_OFF_CHAIN_RECORDED_EVENT, NULL};
+    struct settle_validium *v = &s->validium;
+    const uint64_t head = s->l1.head.number, from = v->seen_block + 1u;
+    const bool has_commit = s->now.committed > v->seen_committed && from <= head;
+    struct l1_scan scan;
+    struct l1_logs events;
+    struct l1_log log;
+    v->seen_committed = s->now.committed;
+    v->seen_block = head;
+    if (v->fallback[0] == '\0' || !has_commit)
+        return;
+    l1_scan_init(&scan, s->l1.rpc, &s->config.genesis->contract, EVENTS);
+    if (l1_rpc_logs_of(s->l1.rpc, &s->config.genesis->contract, from, head, &scan.filter,
+                       &events) != TD_OK)
+        return;
+    for (struct l1_logs rest = events; l1_logs_next(&rest, &log);)
+        if (shows_attested(&log, s->now.committed - 1u))
+            note_signed(s, s->now.committed - 1u);
+    l1_logs_free(&events);
 }
 
 static struct node_l1_chunks second_stream(const struct node_l1_chunks *all)
@@ -76,7 +116,7 @@ static bool send_attested(struct settle *s, struct settle_offer *o,
     if (!settle_goes_through(s, o, ""))
         return !o->reverts;
     settle_put_commit(s, o);
-    note_signed(s, o);
+    note_signed(s, o->batch.closed.number);
     return true;
 }
 
@@ -137,7 +177,7 @@ bool settle_must_publish(struct settle *s, struct settle_offer *o,
     if (off.count > 0 && !c->attested_in_vain) {
         c->attestations = tally->cert;
         set_attesters(c, needed);
-        note_signed(s, o);
+        note_signed(s, o->batch.closed.number);
         return true;
     }
     if (off.count == 0 && send_attested(s, o, cert, &tally->cert, needed))

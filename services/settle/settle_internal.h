@@ -216,6 +216,7 @@ struct settle_validium {
     bool publishes;                   /* that batch goes to L1 */
     char fallback[SETTLE_TEXT_BYTES]; /* why the committee counts as absent; empty: it does not */
     uint64_t fallbacks;               /* batches, since the start */
+    uint64_t seen_committed, seen_block; /* of L1, in the last round */
 };
 
 struct settle_tee {
@@ -583,6 +584,8 @@ bool settle_is_publishing(struct settle *s, uint64_t number);
  * is on its way or waits for the committee; or its second stream waits for one. */
 bool settle_must_publish(struct settle *s, struct settle_offer *o,
                          const struct bft_batch_cert *cert);
+/* Ends a fallback once another validator has committed with the committee's signatures. */
+void settle_committee_look(struct settle *s);
 /* A validium's `prove` may append a fee floor to the inbox, as `commitChunks` may, and a commit
  * that lands after the estimate can make that due: add the gas for it.  False: L1 does not answer.
  */
