@@ -191,6 +191,19 @@ static int restore_half(struct home h, bool begins)
                : 0;
 }
 
+/* Folders have the names of drafts, so these files can be read but not replaced. */
+static int freeze_files(struct home h, bool begins)
+{
+    static const char *const DRAFTS[] = {ARCHIVE "/claims.new", ARCHIVE "/position.json.new"};
+    char path[NODE_PATH_BYTES];
+    for (size_t i = 0; i < sizeof DRAFTS / sizeof DRAFTS[0]; i++) {
+        testnet_path(path, h.t, h.node, DRAFTS[i]);
+        if (remove_file(h, DRAFTS[i]) != 0 || (begins && td_folder_make(path, NULL) != 0))
+            return -1;
+    }
+    return 0;
+}
+
 /* Returns NULL if it cannot be read. */
 static struct node_genesis *load_genesis(struct home h)
 {
@@ -327,6 +340,7 @@ static const struct mistake {
     {"endorse", .change = endorse},
     {"edited-genesis", .change = edit_genesis},
     {"half-restored", .settle = "--prover.mode=cpu", .change = restore_half},
+    {"unwritable-files", .change = freeze_files},
     {"only-blobs", .settle = "--l1.data=blobs"},
 };
 

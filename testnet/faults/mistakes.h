@@ -14,7 +14,7 @@
     "no-l1 bad-address wrong-peer wrong-port wrong-seed false-relay unlisted-relay empty-account " \
     "small-budget small-backlog no-fee-limit late-index settle-twice stray-variable few-files "    \
     "new-node-key lost-envelope-key open-envelope-key lost-guard evict blocked-eviction endorse "  \
-    "edited-genesis half-restored only-blobs"
+    "edited-genesis half-restored unwritable-files only-blobs"
 
 struct testnet_program;
 

@@ -75,10 +75,12 @@ class Troubles(unittest.TestCase):
                    mistake("small-budget", 118, 45))
 
     def test_files_that_operators_spoil_and_endpoints_that_cannot_estimate(self):
-        self.reach("1091 1131 1142 1425 4010 4013 5005", ROLLUP, user("pay", 1, nodes="n0"),
+        self.reach("1091 1131 1142 1405 1425 1429 1430 4010 4013 5005", ROLLUP, user("pay", 1, nodes="n0"),
                    mistake("edited-genesis", 0, 2, "n0"), mistake("endorse", 0, 4, "n1"),
                    mistake("half-restored", 0, 4, "n2"), mistake("blocked-eviction", 5, 16),
-                   l1("no-blobs", 22, 36), mistake("only-blobs", 22, 35), l1("no-forwarder", 22, 50))
+                   l1("no-blobs", 22, 36), mistake("only-blobs", 22, 35), l1("no-forwarder", 22, 50),
+                   mistake("unwritable-files", 58, 24, "n3"), user("deposit", 10, at="58s"),
+                   l1("pruned-history 8", 58, 45))
 
     def test_a_leader_of_a_newer_version(self):
         # Only a batch's first block may raise the version, and this liar leads the second epoch's.

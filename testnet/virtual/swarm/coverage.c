@@ -14,6 +14,10 @@ constexpr size_t KEY_BYTES = 96;
 static const char CODES[] = {
 #embed "docs/reference/codes.md" suffix(, 0)
 };
+/* No node, signer or `tandem settle` logs these, but only a member of the data committee, the
+ * attester, the relayer, the filler or a command of `tandem prover`. */
+static const char OTHERS[] = "T4021 T4022 T4023 T4024 T4030 T4050 T4051 T4060 T4061 T4062 T4063 "
+                             "T4064 T4008 T5002 T5003 T5004 T5006 T5007 T5101 T5102";
 /* With which a daemon can end by itself. */
 static const char *const EXITS[] = {"69", "70", "73", "74", "77", "78", "80", "81", "82", "83"};
 /* The module and message with which a daemon logs that it recovers, or has. */
@@ -127,10 +131,11 @@ static void pick(json_t *counts, const struct hunt_coverage *c, const char *kind
 void hunt_coverage_print(FILE *out, const struct hunt_coverage *c)
 {
     json_t *codes = json_object(), *exits = json_object(), *recoveries = json_object();
+    json_t *others = json_object();
     char code[sizeof "T1234"];
     for (const char *at = CODES; (at = strstr(at + 1, "\n- **T")) != NULL;) {
         (void)snprintf(code, sizeof code, "%.5s", strchr(at, 'T'));
-        pick(codes, c, "code ", code);
+        pick(strstr(OTHERS, code) != NULL ? others : codes, c, "code ", code);
     }
     for (size_t i = 0; i < sizeof EXITS / sizeof EXITS[0]; i++)
         pick(exits, c, "exit ", EXITS[i]);
@@ -140,7 +145,8 @@ void hunt_coverage_print(FILE *out, const struct hunt_coverage *c)
     fputs("\nWhat the seeds have covered, and in how many of them\n", out);
     print_list(out, "faults that struck", c->faults, true);
     print_list(out, "faults that met nothing to strike", c->faults, false);
-    print_both(out, "log codes", codes);
+    print_both(out, "log codes of node, signer and settle", codes);
+    print_both(out, "log codes of other programs", others);
     print_both(out, "exit codes", exits);
     print_both(out, "recovery paths", recoveries);
     print_list(out, "checks that examined something", c->checks, true);
