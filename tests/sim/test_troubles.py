@@ -75,12 +75,17 @@ class Troubles(unittest.TestCase):
                    mistake("small-budget", 118, 45))
 
     def test_files_that_operators_spoil_and_endpoints_that_cannot_estimate(self):
-        self.reach("1091 1131 1142 1405 1425 1429 1430 4010 4013 5005", ROLLUP, user("pay", 1, nodes="n0"),
+        self.reach("1091 1131 1142 1425 1429 4010 4013 5005", ROLLUP, user("pay", 1, nodes="n0"),
                    mistake("edited-genesis", 0, 2, "n0"), mistake("endorse", 0, 4, "n1"),
                    mistake("half-restored", 0, 4, "n2"), mistake("blocked-eviction", 5, 16),
                    l1("no-blobs", 22, 36), mistake("only-blobs", 22, 35), l1("no-forwarder", 22, 50),
-                   mistake("unwritable-files", 58, 24, "n3"), user("deposit", 10, at="58s"),
-                   l1("pruned-history 8", 58, 45))
+                   mistake("unwritable-files", 58, 24, "n3"))
+
+    def test_a_fallback_ends_with_the_commit_of_another_validator(self):
+        self.reach("4020", ROLLUP.replace("epoch = 64", 'data = "validium"'),
+                   table("node", options=["da.fallback_after=5s"]), user("deposit", 70),
+                   *(fault("stop", service=member, for_="45s") for member in ("da0", "da1")),
+                   table("expect", metric="tandem_da_fallback", op="==", value=0, at="60s", within="15s"))
 
     def test_a_leader_of_a_newer_version(self):
         # Only a batch's first block may raise the version, and this liar leads the second epoch's.

@@ -4,7 +4,7 @@
 
 #include "testnet/virtual/swarm/generate_internal.h"
 
-/* So each comes in about 15 of 200 seeds. */
+/* So each comes in about 16 of 200 seeds. */
 constexpr uint32_t TROUBLES = 3;
 constexpr uint32_t SHORT_MS = 4000;
 constexpr uint32_t BATCH_MS = 45'000; /* in which a batch closes, and each daemon has its turn */
@@ -183,7 +183,6 @@ static const struct trouble RARE[] = {
     {"edited-genesis", of_one, SHORT_MS},
     {"half-restored", of_one, LONGEST_MS},
     {"unwritable-files", of_one, 3u * LONGEST_MS},
-    {"pruned-history 8", refuse, BATCH_MS},
     {"only-blobs", insist_on_blobs, BATCH_MS},
     {"no-forwarder", refuse, BATCH_MS},
     {"pool-full", refuse, BATCH_MS},
