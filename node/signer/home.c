@@ -53,6 +53,7 @@ struct call {
     struct event_base *base;
     struct node_signer_client *client;
     const struct node_signer_request *request; /* for a signature; NULL: none */
+    bool persists;                             /* it connects again until its patience ends */
     bool waits, answered;
     struct td_addr known; /* zero: none */
     struct node_signer_identity identity;
@@ -64,7 +65,8 @@ static void on_lost(void *ctx, const char *why)
 {
     struct call *c = ctx;
     c->why = why;
-    event_base_loopbreak(c->base);
+    if (!c->persists)
+        event_base_loopbreak(c->base);
 }
 
 static void on_signature(void *ctx, const struct node_signer_answer *answer)
@@ -154,7 +156,9 @@ static int call(const struct node_cli *cli, FILE *err, struct call *c, bool need
 
 int node_signer_start(const struct node_cli *cli, FILE *err, struct node_signer_remote *out)
 {
-    struct call c = {0};
+    /* A signer that is started along may not listen yet.  A node that learns the address later
+     * opens anew, which drops its clients. */
+    struct call c = {.persists = true};
     const int code = remote_get(cli, err, out);
     if (code != NODE_EXIT_OK || node_signer_address_read(&c.known, out->address_path))
         return code;

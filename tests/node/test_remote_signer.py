@@ -282,6 +282,15 @@ class RemoteSigner(unittest.TestCase):
         self.assertIsNotNone(original["timeout"])
         self.assertEqual(copy["timeout"], original["timeout"])
 
+    def test_a_first_start_waits_for_a_signer_that_starts_along(self):
+        host, port = self.signer.options["signer.listen"].split(":")
+        with socket.create_server((host, int(port))) as early:
+            self.node.start()
+            early.accept()[0].close()
+        self.signer.start("signer")
+        until("it has the key", lambda: "remote signer attached" in self.node.log())
+        self.assertNotIn("starting again", self.node.log())
+
     def test_commands_on_a_home_without_the_key(self):
         signer, node = self.signer, self.node
         self.assertIn("`tandem signer` runs there", node.run(69, "validator", "info"))
