@@ -13,6 +13,8 @@ static const char USAGE[] =
     "  --tokens LIST    only these: `ether` and L1 addresses, with commas; else all\n"
     "  --max-gas N      the most that a delivery may need (2000000)\n"
     "  --max-fee AMOUNT the most for a request, and for gas at a remote node (0.05ether)\n"
+    "  --daily-budget AMOUNT\n"
+    "                   what it spends in a day on L1, and on each chain (0.5ether)\n"
     "  --gather TIME    hold a relay back so long, so that up to 16 batches share it (0s)\n"
     "  --listen ADDR    serve /healthz and /metrics there\n"
     "  --once           end when nothing more can be done now\n\n"
@@ -21,15 +23,12 @@ static const char USAGE[] =
 int node_relay_cli_run(FILE *out, FILE *err, int argc, char **argv)
 {
     struct node_relayer_options o = {.l1 = NULL};
-    const struct node_cli_flag flags[] = {{"--l1", NULL, &o.l1},
-                                          {"--sender", NULL, &o.sender},
-                                          {"--tokens", NULL, &o.tokens},
-                                          {"--max-gas", NULL, &o.max_gas},
-                                          {"--max-fee", NULL, &o.max_fee},
-                                          {"--listen", NULL, &o.listen},
-                                          {"--gather", NULL, &o.gather},
-                                          {"--once", &o.once, NULL},
-                                          {"--contract", NULL, &o.contract}};
+    const struct node_cli_flag flags[] = {
+        {"--l1", NULL, &o.l1},           {"--sender", NULL, &o.sender},
+        {"--tokens", NULL, &o.tokens},   {"--max-gas", NULL, &o.max_gas},
+        {"--max-fee", NULL, &o.max_fee}, {"--daily-budget", NULL, &o.daily_budget},
+        {"--listen", NULL, &o.listen},   {"--gather", NULL, &o.gather},
+        {"--once", &o.once, NULL},       {"--contract", NULL, &o.contract}};
     const struct node_cli_spec spec = {.command = "relay",
                                        .usage = USAGE,
                                        .flags = flags,

@@ -15,6 +15,8 @@
 #define MAX_GAS_MIN 300000u
 #define MAX_GAS_MAX (1u << 24)
 #define MAX_FEE_DEFAULT "0.05ether"
+/* Some 100 relays, with gas at 10 gwei on L1 and at 1 gwei on the chain. */
+#define DAILY_BUDGET_DEFAULT "0.5ether"
 /* Between rounds while deliveries are under way; otherwise a block of L1, within bounds. */
 #define HURRY_NS 250000000L
 #define PAUSE_MAX_S 12u
@@ -67,6 +69,12 @@ static int configure(struct relayer *r, const struct node_relayer_options *o)
     int code = node_cli_amount(r->base.cli, r->base.err, "--max-fee",
                                o->max_fee != NULL ? o->max_fee : MAX_FEE_DEFAULT, &r->max_fee);
     r->base.remote_max_cost = td_wei_is_zero(&r->max_fee) ? 1 : l1_abi_u64(r->max_fee);
+    if (code == NODE_EXIT_OK)
+        code = node_cli_amount(r->base.cli, r->base.err, "--daily-budget",
+                               o->daily_budget != NULL ? o->daily_budget : DAILY_BUDGET_DEFAULT,
+                               &r->daily_budget);
+    if (code == NODE_EXIT_OK && td_wei_is_zero(&r->daily_budget))
+        return FAIL(r, NODE_EXIT_USAGE, "--daily-budget: with 0 it could send nothing");
     if (code == NODE_EXIT_OK)
         code = read_tokens(r, o->tokens);
     if (code == NODE_EXIT_OK)

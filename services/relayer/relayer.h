@@ -19,7 +19,7 @@
 /* As typed; NULL where left out.  The command's words are the URLs of the chains' nodes. */
 struct node_relayer_options {
     const char *l1, *sender, *contract;
-    const char *tokens, *max_gas, *max_fee, *gather;
+    const char *tokens, *max_gas, *max_fee, *daily_budget, *gather;
     const char *listen;
     bool once;
 };

@@ -4,6 +4,8 @@
 #include "base/host/clock.h"
 #include "services/relayer/relayer_internal.h"
 
+#define DAY_MS 86400000.0
+
 const char *const RELAYER_ACT_NAMES[RELAYER_ACTS] = {"create", "introduce", "announce",
                                                      "relay",  "deliver",   "return"};
 
@@ -32,6 +34,29 @@ bool relayer_get_message(struct relayer *r, struct bridge_message *out,
 
 /* ---- transactions */
 
+static double gwei_of(struct td_wei amount)
+{
+    const uint32_t rest = td_wei_div_u32(&amount, 1000000000u);
+    return (double)l1_abi_u64(amount) + rest / 1e9;
+}
+
+/* A transfer of dust costs a stranger far less than its relay costs this account. */
+static bool is_within_budget(const struct relayer *r, struct layer *at,
+                             struct relayer_sending *sending)
+{
+    const uint64_t now_ms = layer_now_ms(), fees = at->txmgr.state.fees_gwei;
+    const double budget = gwei_of(r->daily_budget);
+    const double left =
+        sending->spent_gwei - budget * (double)(now_ms - sending->spent_ms) / DAY_MS;
+    /* A sender that is opened anew counts from zero. */
+    const uint64_t added = fees >= sending->counted_gwei ? fees - sending->counted_gwei : fees;
+    sending->spent_gwei = (left > 0 ? left : 0) + (double)added;
+    sending->spent_ms = now_ms;
+    sending->counted_gwei = fees;
+    return sending->spent_gwei < budget ||
+           layer_fail(at, "it has spent its daily budget; wait, or raise --daily-budget");
+}
+
 bool relayer_send(struct relayer *r, struct relayer_chain *chain, enum relayer_act act,
                   const struct l1_call *call, uint64_t max_gas, char refusal[LAYER_TEXT_BYTES])
 {
@@ -54,6 +79,8 @@ bool relayer_send(struct relayer *r, struct relayer_chain *chain, enum relayer_a
     reserved.gas_max = max_gas;
     if (l1_sender_add(at->txmgr.sender, key, NULL, &reserved) != TD_OK)
         return layer_fail(at, "%s", l1_sender_why(at->txmgr.sender));
+    /* A request is offered twice its price, and the change comes back. */
+    sending->spent_gwei += gwei_of(call->value) / 2;
     r->acts[act]++;
     r->busy = r->hurry = true;
     return true;
@@ -76,7 +103,8 @@ void relayer_poll(struct relayer *r, struct layer *at, struct relayer_sending *s
     at->up = l1_rpc_head(at->rpc, L1_LATEST, &at->head) == TD_OK || layer_unreachable(at);
     if (state->obstacle != L1_OBSTACLE_NONE)
         (void)layer_fail(at, "%s", at->txmgr.error);
-    sending->idle = layer_knows_account(at) && state->open == 0 && state->nonces == 0;
+    sending->idle = layer_knows_account(at) && state->open == 0 && state->nonces == 0 &&
+                    is_within_budget(r, at, sending);
     sending->hindered = at->error[0] != '\0';
     const bool sends = !sending->idle && !sending->hindered;
     r->busy = r->busy || sends;

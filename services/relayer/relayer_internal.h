@@ -40,9 +40,12 @@ struct relayer_item {
 
 /* The account's transactions on a layer. */
 struct relayer_sending {
-    bool idle;       /* in this round: the layer answers, and no transaction is open */
-    bool hindered;   /* in this round: it is silent, or takes no transaction */
-    uint64_t serial; /* transactions that this process has planned */
+    bool idle;         /* in this round: the layer answers, and no transaction is open */
+    bool hindered;     /* in this round: it is silent, or takes no transaction */
+    uint64_t serial;   /* transactions that this process has planned */
+    double spent_gwei; /* at `spent_ms`; it falls by a budget in a day */
+    uint64_t spent_ms;
+    uint64_t counted_gwei; /* of the sender's fees */
 };
 
 /* A message of a chain. */
@@ -89,7 +92,7 @@ extern const char *const RELAYER_ACT_NAMES[RELAYER_ACTS];
 struct relayer {
     struct multichain base;
     uint64_t max_gas;
-    struct td_wei max_fee;
+    struct td_wei max_fee, daily_budget;
     uint64_t gather_ms;
     uint32_t token_count; /* 0: any */
     struct td_addr tokens[RELAYER_TOKENS_MAX];

@@ -59,7 +59,7 @@ struct l1_rpc {
 struct l1_sender {
     uint32_t layer, count;
     uint8_t calls[2u * L1_OPEN_MAX][CALL_BYTES];
-    uint64_t busy_until_s;
+    uint64_t busy_until_s, fees_gwei;
 };
 
 struct route {
@@ -414,6 +414,7 @@ enum td_error fake_l1_sender_poll(struct l1_sender *s)
         return TD_E_BUSY;
     for (uint32_t i = 0; i < s->count; i++)
         execute(s->layer, s->calls[i]);
+    s->fees_gwei += s->layer == 0 ? s->count * world.l1_fee_gwei : 0;
     s->count = 0;
     return TD_OK;
 }
@@ -423,6 +424,7 @@ void fake_l1_sender_state(const struct l1_sender *s, struct l1_sender_state *out
     *out = (struct l1_sender_state){.looked = true,
                                     .head = {.number = 1, .time = L1_BLOCK_S},
                                     .open = s->count,
+                                    .fees_gwei = s->fees_gwei,
                                     .nonces = world.now_s < s->busy_until_s};
 }
 

@@ -127,6 +127,25 @@ Test(relayer, bad_options_are_refused)
     }
 }
 
+static void send_dust_every_half_hour(void)
+{
+    if (world.now_s / 1800u >= world.count) {
+        SEND(1, 1, 2, .token = 0);
+        world_finalize(1);
+    }
+}
+
+Test(relayer, strangers_cost_it_a_budget_at_once_and_then_one_in_a_day)
+{
+    world.l1_fee_gwei = 250000000; /* half of the default */
+    world.each_round = send_dust_every_half_hour;
+    run(14u * HOUR);
+    cr_expect_eq(world.relays, 5, "three use it up, and after twelve hours two carry the rest");
+    cr_expect(logged("--daily-budget"), "%s", world.log);
+    cr_assert_eq(relay(2u * HOUR, "--daily-budget", "100ether"), 0);
+    cr_expect_geq(world_delivered(), 28);
+}
+
 /* ---- eras */
 
 static void begin_an_era_after_an_hour(void)
