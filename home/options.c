@@ -446,24 +446,40 @@ static void add_urls(struct node_cli *cli, const char *word)
 }
 
 /* A mistyped option is left to node_cli_load, which suggests another. */
-static int check_scope(const struct node_cli *cli, FILE *err)
+static int check_scope(struct node_cli *cli, FILE *err)
 {
     const char *command = cli->spec->command;
-    const struct node_cli_flag *settle = find_flag(cli->spec, "--settle");
+    const struct node_cli_flag *settle = find_flag(cli->spec, "--settle"),
+                               *fresh = find_flag(cli->spec, "--fresh");
     const bool has_home = node_scope_has_home(command);
-    if (!has_home && (cli->home_given || cli->file_named))
-        return mistake(cli, err, "%s has no effect on this command",
-                       cli->home_given ? "--home" : "--config");
+    if (!has_home && cli->home_given && fresh != nullptr && *fresh->seen &&
+        *find_flag(cli->spec, "--dir")->value == nullptr && getenv("TANDEM_TESTNET") == nullptr)
+        return mistake(cli, err,
+                       "--home does not name the network that --fresh removes; --dir does");
+    if (!has_home && cli->home_given)
+        node_cli_warn(cli, err, "--home has no effect on this command");
+    if (!has_home && cli->file_named)
+        node_cli_warn(cli, err, "--config has no effect on this command");
+    size_t kept = 0;
     for (size_t i = 0; i < cli->setting_count; i++) {
         const char *name = cli->settings[i].name;
         const bool is_of_settle = settle != NULL && node_scope_has("settle", name);
-        if (find_setting(name) == NULL
-                ? has_home
-                : node_scope_has(command, name) || (is_of_settle && *settle->seen))
+        enum node_scope_use use = node_scope_use(command, name);
+        if (find_setting(name) == NULL)
+            use = has_home ? NODE_SCOPE_READ : NODE_SCOPE_REFUSED;
+        else if (is_of_settle && *settle->seen)
+            use = NODE_SCOPE_READ;
+        if (use == NODE_SCOPE_REFUSED)
+            return mistake(cli, err, "--%s has no effect on this command%s", name,
+                           is_of_settle ? " without --settle" : "");
+        /* A command without a home has no log, and passes its options on. */
+        if (use == NODE_SCOPE_IDLE && !has_home)
             continue;
-        return mistake(cli, err, "--%s has no effect on this command%s", name,
-                       is_of_settle ? " without --settle" : "");
+        if (use == NODE_SCOPE_IDLE)
+            node_cli_warn(cli, err, "--%s has no effect on this command", name);
+        cli->settings[kept++] = cli->settings[i];
     }
+    cli->setting_count = kept;
     return NODE_EXIT_OK;
 }
 

@@ -8,7 +8,9 @@
 /* What commands on L1 read of the home's node. */
 #define CLIENT LOG SENDER KEYS "node.role rpc.http ops.listen da.members storage.path "
 #define OPERATOR CLIENT "prover.* signer.guard_db storage.cache_bytes tee.quotes upgrade.version "
-#define DAEMON LOG "node.name "
+#define DAEMON LOG "node.name -log.file "
+/* For those that listen at the address of another option or flag. */
+#define NOT_THE_NODES " -p2p.listen -rpc.http -rpc.ws"
 #define NO_WORKER                                                                                  \
     "-prover.devices -prover.device_memory -prover.in_flight -prover.retries -prover.wrap"
 
@@ -16,7 +18,7 @@
 static const struct scope {
     const char *command;
     bool has_home;
-    const char *options; /* "section.key", "section.*" or "*"; a leading "-" excludes */
+    const char *options; /* "section.key", "section.*" or "*"; a leading "-" refuses */
 } SCOPES[] = {
     {"testnet up", false, "prover.* -prover.max_lag_blocks -prover.max_lag_units"},
     {"testnet", false, ""},
@@ -25,8 +27,8 @@ static const struct scope {
     {"bench", false, ""},
     {"program", false, ""},
     {"config defaults", true, ""},
-    {"status", true, LOG "ops.listen l1.endpoints l1.keystore"},
-    {"top", true, LOG "ops.listen l1.endpoints l1.keystore"},
+    {"status", true, LOG "ops.listen l1.endpoints l1.keystore -rpc.http"},
+    {"top", true, LOG "ops.listen l1.endpoints l1.keystore -rpc.http"},
     {"keys", true, LOG KEYS "node.role signer.guard_db"},
     {"guard", true, LOG KEYS "node.role signer.guard_db"},
     {"db", true, LOG "storage.path storage.form"},
@@ -40,14 +42,15 @@ static const struct scope {
      DAEMON
      "l1.* prover.* signer.keystore signer.password_file signer.remote node.role da.members "
      "da.fallback_after storage.path storage.cache_bytes tee.attester upgrade.version " NO_WORKER},
-    {"signer", true, "log.* node.name node.role signer.* l1.keystore -signer.yield"},
+    {"signer", true, "log.* node.name node.role signer.* l1.keystore -signer.yield" NOT_THE_NODES},
     {"da", true,
-     DAEMON SENDER "da.listen da.members rpc.max_conns rpc.rate_per_ip storage.cache_bytes"},
-    {"attest", true, DAEMON "tee.listen"},
-    {"relay", true, DAEMON SENDER},
-    {"fill", true, DAEMON SENDER "fault.enabled"},
+     DAEMON SENDER
+     "da.listen da.members rpc.max_conns rpc.rate_per_ip storage.cache_bytes" NOT_THE_NODES},
+    {"attest", true, DAEMON "tee.listen" NOT_THE_NODES},
+    {"relay", true, DAEMON SENDER "-ops.listen"},
+    {"fill", true, DAEMON SENDER "fault.enabled -ops.listen"},
     {"prover fleet", true, DAEMON "prover.* ops.listen ops.allowed_hosts"},
-    {"prover", true, DAEMON SENDER "prover.* upgrade.version"},
+    {"prover", true, DAEMON SENDER "prover.* upgrade.version -ops.listen"},
     {"genesis", true, LOG SENDER},
     {"bridge", true, CLIENT "portal.fillers"},
     {"force", true, CLIENT},
@@ -85,17 +88,25 @@ static bool matches(const char *pattern, size_t len, const char *option)
                                     : strncmp(pattern, option, len) == 0 && option[len] == '\0';
 }
 
-bool node_scope_has(const char *command, const char *option)
+enum node_scope_use node_scope_use(const char *command, const char *option)
 {
-    bool has = false;
-    for (const char *at = scope_of(command)->options; *at != '\0'; at += strspn(at, " ")) {
+    const struct scope *scope = scope_of(command);
+    const bool is_of_log = strcmp(option, "log.level") == 0 || strcmp(option, "log.format") == 0;
+    /* Without a home, an option would seem to be meant for the nodes that the command runs. */
+    enum node_scope_use use = scope->has_home || is_of_log ? NODE_SCOPE_IDLE : NODE_SCOPE_REFUSED;
+    for (const char *at = scope->options; *at != '\0'; at += strspn(at, " ")) {
         const size_t len = strcspn(at, " ");
         if (at[0] == '-' && matches(at + 1, len - 1u, option))
-            return false;
-        has = has || matches(at, len, option);
+            return NODE_SCOPE_REFUSED;
+        use = matches(at, len, option) ? NODE_SCOPE_READ : use;
         at += len;
     }
-    return has;
+    return use;
+}
+
+bool node_scope_has(const char *command, const char *option)
+{
+    return node_scope_use(command, option) == NODE_SCOPE_READ;
 }
 
 void node_scope_print(FILE *out, const char *command, bool prints_json)

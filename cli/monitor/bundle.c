@@ -259,7 +259,11 @@ static bool put_all(struct bundle *b, FILE *err)
     put_printed(b, "doctor.json", print_doctor);
     put_printed(b, "files.txt", print_files);
     node_cli_home_path(path, &b->cli, "genesis.json");
-    put_end(b, "genesis.json", path, GENESIS_BYTES, false);
+    struct stat about;
+    if (stat(path, &about) == 0 && (size_t)about.st_size > GENESIS_BYTES)
+        node_cli_warn(&b->cli, err, "%s is left out, since it has over 64 MiB", path);
+    else
+        put_end(b, "genesis.json", path, GENESIS_BYTES, false);
     if (node_config_text(&b->cli.config, NODE_OPT_LOG_FILE)[0] != '\0') {
         node_cli_path(path, &b->cli, NODE_OPT_LOG_FILE, "logs/tandem.log");
         put_end(b, "log.txt", path, LOG_BYTES, true);

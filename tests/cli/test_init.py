@@ -369,13 +369,23 @@ class Typed(Case):
         self.assertExit(64, "fill", "list", "--l1", first, says="list takes no --l1")
         self.assertExit(64, "l1", "account", "--sender-password-file", "password", says="needs --sender")
 
-    def test_an_option_that_the_command_never_reads_is_refused(self):
+    def test_an_option_that_would_only_seem_to_hold_is_refused(self):
         for line in ("status --rpc.http=a:1", "settle --log.file=log", "prover work --ops.listen=a:1",
                      "signer --p2p.listen=a:1", "bridge deposit 1 --l1.daily_budget_gwei=1",
-                     "start --l1.max_fee_gwei=1", "start --settle --prover.devices=1", "testnet down --home h",
-                     "testnet status --config c", "testnet up -n 0 --rpc.gas_cap=1",
-                     "db check --storage.prune=1", "program pack p --log-level=debug"):
+                     "start --l1.max_fee_gwei=1", "start --settle --prover.devices=1",
+                     "testnet up -n 0 --rpc.gas_cap=1"):
             self.assertExit(64, *line.split(), says="has no effect on this command")
+        self.assertExit(64, "testnet", "up", "-n", "0", "--fresh", "--home", "h", says="that --fresh removes")
+
+    def test_one_list_of_flags_serves_every_command(self):
+        common = "--home", "h", "--config", "h/tandem.toml", "--log-level", "warn", "--log-format", "json", "-v"
+        self.assertExit(0, "init", "--home", "h")
+        self.assertExit(0, "testnet", "down", *common, says="warning: --home has no effect")
+        self.assertExit(0, "sim", "rollup", "--print", *common, says="warning: --config has no effect")
+        self.assertExit(64, "dev", "--port", "65536", *common, says="--port takes")
+        # The flags of the log are none for the prover, which would need an L1.
+        self.assertExit(64, "testnet", "up", "--l1", "off", "--data", "none", *common, says="--data")
+        self.assertExit(0, "keys", "list", *common, "--p2p.listen=a:1", says="warning: --p2p.listen has no effect")
 
     def test_flags_that_cancel_each_other_are_refused(self):
         for line, says in (("genesis add-account --csv a --csv b", "given twice"),
@@ -447,6 +457,15 @@ class Mistakes(Case):
                         *ports.flags(ports.listening()))
         with tarfile.open(self.folder / "b.tar") as bundle:
             self.assertIn(b"debg", bundle.extractfile("tandem-debug/doctor.json").read())
+
+    def test_a_bundle_has_no_part_of_a_large_genesis(self):
+        self.assertExit(0, "init", "--home", "h")
+        with open(self.folder / "h/genesis.json", "wb") as genesis:
+            genesis.truncate((64 << 20) + 1)
+        self.assertExit(0, "debug", "bundle", "--home", "h", "--out", "b.tar", *ports.flags(ports.listening()),
+                        says="is left out")
+        with tarfile.open(self.folder / "b.tar") as bundle:
+            self.assertNotIn("tandem-debug/genesis.json", bundle.getnames())
 
 
 class Settle(Case):
