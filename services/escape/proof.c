@@ -165,6 +165,8 @@ enum td_error node_escape_proof_begin(struct node_escape_proof *p, const struct 
 static enum td_error report_progress(struct node_escape_proof *p)
 {
     struct prover_outlook o;
+    struct store_error error;
+    const struct store_job *retried = nullptr;
     uint32_t all = 0, done = 0;
     enum td_error err = read_jobs(p, &o);
     for (size_t i = 0; err == TD_OK && i < o.count; i++) {
@@ -173,8 +175,17 @@ static enum td_error report_progress(struct node_escape_proof *p)
         done += o.lines[i].marked && job->state == STORE_JOB_DONE;
         if (o.lines[i].marked && job->state == STORE_JOB_FAILED)
             err = fail(p, TD_E_CORRUPT, "a job has failed", job->reason);
+        const uint64_t retry_ms = prover_line_retry_ms(&o.lines[i]), now_ms = prover_now_ms();
+        if (err != TD_OK || !o.lines[i].marked || retry_ms == UINT64_MAX)
+            continue;
+        retried = job;
+        /* A worker may have been quicker; else the next poll repeats this. */
+        if (now_ms >= retry_ms)
+            (void)!store_jobs_retry(p->jobs, job->id, now_ms, &error);
     }
-    if (err == TD_OK)
+    if (err == TD_OK && retried != nullptr)
+        (void)fail(p, TD_E_BUSY, "a job is tried again", retried->reason);
+    else if (err == TD_OK)
         (void)snprintf(p->text, sizeof p->text, "%" PRIu32 " of %" PRIu32 " jobs are proven", done,
                        all);
     prover_outlook_free(&o);

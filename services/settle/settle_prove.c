@@ -438,16 +438,15 @@ static enum td_error tend_job(struct settle *s, const struct prover_line *line, 
                               struct store_error *error)
 {
     const struct store_job *job = &line->job;
-    uint64_t since = job->ready_ms > job->changed_ms ? job->ready_ms : job->changed_ms;
+    const uint64_t retry_ms = prover_line_retry_ms(line);
     if (!line->marked || job->state == STORE_JOB_LEASED || job->state == STORE_JOB_DONE)
         return TD_OK;
     if (line->need_count < prover_batch_need_count(job))
         return TD_E_NOTFOUND;
-    if (node_job_kind_of(job->kind) == NODE_JOB_WRAP ||
-        (job->state == STORE_JOB_WAITING && (job->failures == 0 || line->open_needs > 0)))
+    if (node_job_kind_of(job->kind) == NODE_JOB_WRAP || retry_ms == UINT64_MAX)
         return TD_OK;
     settle_wait(s, "job %" PRIu64 " will be tried again; `tandem prover list` says why", job->id);
-    if (!s->hurry && now < since + AGAIN_MS)
+    if (!s->hurry && now < retry_ms)
         return TD_OK;
     enum td_error err = check_input(s, job, error);
     if (err == TD_OK)

@@ -154,6 +154,16 @@ void prover_outlook_mark(struct prover_outlook *o, uint64_t id, uint64_t now_ms)
 
 /* ---- printing */
 
+uint64_t prover_line_retry_ms(const struct prover_line *line)
+{
+    static constexpr uint64_t PAUSE_MS = 30000;
+    const struct store_job *job = &line->job;
+    if (job->state != STORE_JOB_FAILED &&
+        (job->state != STORE_JOB_WAITING || job->failures == 0 || line->open_needs > 0))
+        return UINT64_MAX;
+    return (job->ready_ms > job->changed_ms ? job->ready_ms : job->changed_ms) + PAUSE_MS;
+}
+
 void prover_time_print(FILE *to, double seconds)
 {
     if (seconds < 100)

@@ -31,6 +31,10 @@ void prover_outlook_free(struct prover_outlook *o);
  * seconds_left becomes that of these alone. */
 void prover_outlook_mark(struct prover_outlook *o, uint64_t id, uint64_t now_ms);
 
+/* When to call store_jobs_retry for a job that has failed, since all workers that are there may be
+ * barred from it.  UINT64_MAX: it has not failed, is taken, or waits for others. */
+uint64_t prover_line_retry_ms(const struct prover_line *line);
+
 /* "3 min"; no line end. */
 void prover_time_print(FILE *to, double seconds);
 /* "2 of 5 jobs proven, 1 worker, about 3 min left"; no line end. */

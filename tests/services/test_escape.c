@@ -1,9 +1,13 @@
 /* What `tandem escape` does next, and how it finds a round's entries. */
+#define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
+#include <stdlib.h>
 
+#include "base/host/folder.h"
 #include "executor/inbox.h"
 #include "l1/calls/entries.h"
 #include "l1/format/when.h"
+#include "services/escape/proof.h"
 #include "services/escape/stage.h"
 #include "tests/l1/l1_fake.h"
 
@@ -121,4 +125,32 @@ Test(escape, entries_are_found_in_old_and_in_crowded_blocks)
     fake.logs_to = fake.height - 100u; /* the endpoint leaves the newest out */
     cr_expect_eq(read_entries(3, 95), TD_E_NOTFOUND);
     l1_fake_stop(&fake);
+}
+
+Test(escape, a_job_that_the_only_worker_has_failed_twice_is_offered_again)
+{
+    static struct prover_programs programs;
+    struct node_escape_proof p = {.programs = &programs};
+    struct l1_proof proof = {};
+    struct store_error error;
+    struct store_job job;
+    uint64_t at_ms = 1;
+    char folder[] = "/tmp/tandem-escape-XXXXXX", path[64];
+    cr_assert_not_null(mkdtemp(folder));
+    snprintf(path, sizeof path, "%s/jobs.db", folder);
+    cr_assert_eq(store_jobs_open(&p.jobs, path, true, &error), TD_OK);
+    cr_assert_eq(store_jobs_add(p.jobs, &(struct td_hash){{1}}, 1, td_bytes_of_text("input"), at_ms,
+                                &p.job, &error),
+                 TD_OK);
+    for (; store_jobs_lease(p.jobs, "only", at_ms, 1000, 9, &job, &error) == TD_OK;
+         at_ms += STORE_JOB_PAUSE_MAX_MS)
+        cr_assert_eq(store_jobs_return(p.jobs, job.id, job.attempt, STORE_FAULT_MEMORY, "no room",
+                                       9, at_ms, &error),
+                     TD_OK);
+    cr_expect_eq(node_escape_proof_poll(&p, &(struct node_l1_at){}, &(struct td_addr){}, &proof),
+                 TD_E_BUSY);
+    cr_expect_not_null(strstr(p.text, "no room"), "%s", p.text);
+    cr_expect_eq(store_jobs_lease(p.jobs, "only", prover_now_ms(), 1000, 9, &job, &error), TD_OK);
+    store_jobs_close(p.jobs);
+    cr_expect_eq(td_folder_remove(folder), 0);
 }
