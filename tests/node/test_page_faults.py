@@ -196,6 +196,8 @@ class Chain(Faults):
         self.assertGreaterEqual(status["l1"]["committed"], status["safe"])
         browser.shows("Stale: “tandem settle” last reported")
         self.assertRegex("|".join(browser.texts(".stale")), r"(?s)^settled.*stale.*\|.*Last proof")
+        browser.shows("The chain can go on without it")
+        self.assertEqual(browser.texts("th.good, th.warn, th.bad"), [])
         browser.look("settle-killed")
 
     def test_6_a_full_disk_stops_this_node_and_not_the_chain(self):

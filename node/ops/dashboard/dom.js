@@ -72,7 +72,9 @@ export const fill = (id, list, cells) => update(at(id), list.map(item => row(cel
 // `lines` is not empty; its first line says which columns are wide.
 export function table(headings, lines) {
   const rows = lines.map(row);
-  const head = headings.map((heading, i) => make("th", rows[0].cells[i].className, heading));
+  // A heading is hidden with its column, but does not take the colour of the first row's state.
+  const head = headings.map((heading, i) =>
+    make("th", rows[0].cells[i].className.replace(/\b(good|warn|bad)\b/, ""), heading));
   return make("table", "", make("thead", "", make("tr", "", head)), make("tbody", "", rows));
 }
 

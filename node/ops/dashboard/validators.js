@@ -27,7 +27,7 @@ export function dutyText({ duty, lost_ms: lostMs }) {
   const text = DUTIES[duty.state] + (duty.reason ? `: ${duty.reason}.` : ".");
   const vote = duty.state === "signing" ? ` Its last vote was ${age(duty.last_vote_age_ms)} ago.` : "";
   const needed = !duty.in_set || duty.state === "standby" ? ""
-    : duty.chain_needs_node ? " The chain stops without it." : " The chain goes on without it.";
+    : duty.chain_needs_node ? " The chain stops without it." : " The chain can go on without it.";
   return [make("b", { signing: "good", slow: "warn", standby: "" }[duty.state] ?? "bad", text), vote + needed];
 }
 
