@@ -36,7 +36,8 @@ enum node_item {
     /* While the database lacks the off-chain tree of its cursor: how far that is rebuilt, in the
      * same form, or one byte for not at all. */
     NODE_ITEM_OFF_REBUILD = 25,
-    NODE_ITEM_LOOKUP = 26, /* lookup_mark.h */
+    NODE_ITEM_LOOKUP = 26,      /* lookup_mark.h */
+    NODE_ITEM_FIRST_BATCH = 27, /* messages.h */
 };
 /* Values are whole messages of consensus/message.h, the kind's byte first. */
 enum node_cert {

@@ -86,6 +86,29 @@ enum td_error node_messages_load(struct td_bytes *list, uint64_t *batch,
     return in.err == TD_OK ? TD_OK : TD_E_CORRUPT;
 }
 
+void node_messages_put_first_batch(struct store_chain *writer, uint64_t batch)
+{
+    uint8_t bytes[sizeof batch];
+    struct td_writer w;
+    td_writer_init(&w, bytes, sizeof bytes);
+    td_put_u64(&w, batch);
+    store_chain_put_item(writer, NODE_ITEM_FIRST_BATCH, td_bytes_of(bytes, sizeof bytes));
+}
+
+enum td_error node_messages_first_batch(uint64_t *out, struct store_chain_reader *r,
+                                        struct td_arena *arena)
+{
+    struct td_bytes row;
+    struct td_reader in;
+    const enum td_error err = store_chain_item(r, NODE_ITEM_FIRST_BATCH, arena, &row);
+    *out = 0;
+    if (err != TD_OK)
+        return err == TD_E_NOTFOUND ? TD_OK : err;
+    td_reader_init(&in, row.ptr, row.len);
+    *out = td_get_u64(&in);
+    return in.err == TD_OK ? TD_OK : TD_E_CORRUPT;
+}
+
 bool node_message_next(struct td_reader *list, struct node_message *out)
 {
     if (list->err != TD_OK || td_reader_left(list) == 0)

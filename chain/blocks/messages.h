@@ -26,6 +26,11 @@ TD_MUST_CHECK enum td_error node_messages_of(struct td_bytes *out, const struct 
 TD_MUST_CHECK enum td_error node_messages_load(struct td_bytes *list, uint64_t *batch,
                                                struct store_chain_reader *r, uint64_t height,
                                                struct td_arena *arena);
+/* NODE_ITEM_FIRST_BATCH, 8 bytes: a database that began with a snapshot lacks the messages of the
+ * batches before this one.  It is 0 without the item. */
+void node_messages_put_first_batch(struct store_chain *writer, uint64_t batch);
+TD_MUST_CHECK enum td_error node_messages_first_batch(uint64_t *out, struct store_chain_reader *r,
+                                                      struct td_arena *arena);
 void node_message_put(struct td_writer *list, const struct node_message *m);
 /* False: the list has ended, or `list` holds an error. */
 bool node_message_next(struct td_reader *list, struct node_message *out);

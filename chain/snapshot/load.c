@@ -12,6 +12,7 @@
 #include "base/host/folder.h"
 #include "chain/blocks/encode.h"
 #include "chain/blocks/era_mark.h"
+#include "chain/blocks/messages.h"
 #include "chain/blocks/recent.h"
 #include "chain/snapshot/file.h"
 #include "chain/snapshot/sets.h"
@@ -197,6 +198,7 @@ static bool put_rest(struct loading *l)
     store_chain_put_item(l->db, NODE_ITEM_CURSOR, h->cursor_bytes);
     store_chain_put_item(l->db, NODE_ITEM_CLOSED,
                          td_bytes_of(closed, node_closed_bytes(h->closed.version)));
+    node_messages_put_first_batch(l->db, h->closed.number + 1u);
     const struct bft_header *top = &h->headers[h->header_count - 1u];
     store_chain_put_cert(l->db, NODE_CERT_ATTEST, top->height, h->proof);
     store_chain_put_cert(l->db, NODE_CERT_BATCH, h->height, h->batch_cert);

@@ -253,6 +253,8 @@ const char *bridge_time_print(char out[BRIDGE_TIME_BYTES], uint64_t seconds);
  * `to` selects the withdrawals and orders for that account, and may be NULL. */
 bool bridge_list(struct l1_session *s, const struct td_addr *to,
                  bool (*visit)(struct l1_session *s, const json_t *item, void *ctx), void *ctx);
+/* Fails if that list lacked the batches before the node's snapshot. */
+bool bridge_listed_all(struct l1_session *s);
 /* Wait for the message that these parameters of tandem_getWithdrawal name, have it paid, and add
  * the outcome to s->result.  `entry`: the failed deposit that it reports, or NULL. */
 bool bridge_collect(struct l1_session *s, const char *params, const struct bridge_entry *entry);

@@ -481,6 +481,9 @@ bool bridge_list(struct l1_session *s, const struct td_addr *to,
                          "[{\"to\":%s,\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]",
                          filter, batch, index))
             return false;
+        uint64_t oldest;
+        if (session_get_number(&oldest, page, "oldest"))
+            session_put_number(s->result, "oldestBatch", oldest);
         const json_t *items = json_object_get(page, "withdrawals");
         const json_t *next = json_object_get(page, "next");
         for (size_t i = 0; more && i < json_array_size(items); i++)
@@ -563,6 +566,16 @@ static bool node_is_behind(struct l1_session *s, uint64_t *batch, bool *out)
     return true;
 }
 
+bool bridge_listed_all(struct l1_session *s)
+{
+    const json_t *oldest = json_object_get(s->result, "oldestBatch");
+    return oldest == nullptr ||
+           session_fail(s, NODE_EXIT_CHECK_FAILED,
+                        "the L2 node began with a snapshot, and knows nothing before batch %lld\n"
+                        "Name an older node: --rpc URL",
+                        json_integer_value(oldest));
+}
+
 static bool claim_all(struct l1_session *s)
 {
     char shown[TD_ADDR_TEXT_BYTES];
@@ -582,6 +595,10 @@ static bool claim_all(struct l1_session *s)
         session_wait(s, "the L2 node to have batch %" PRIu64 ", which L1 has proven", batch);
     }
     td_addr_print(shown, &s->account);
+    if (!any && !bridge_listed_all(s))
+        return false;
+    if (json_object_get(s->result, "oldestBatch") != nullptr)
+        session_say(s, "the L2 node began with a snapshot, so an older one may list more");
     if (behind)
         session_say(s, "the L2 node lacks batch %" PRIu64 " of L1, so it may not list all", batch);
     else if (!any)

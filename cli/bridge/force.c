@@ -1,4 +1,5 @@
 /* `tandem force`: a transaction that reaches L2 through L1's inbox. */
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/core/keccak.h"
@@ -23,7 +24,8 @@ static bool read_hex(struct l1_session *s, const char *name, const char *text,
 }
 
 /* L2 would consume anything else without effect, and keep the fee. */
-static bool check_transaction(struct l1_session *s, struct td_bytes raw)
+static bool check_transaction(struct l1_session *s, struct td_bytes raw, struct td_addr *sender,
+                              uint64_t *nonce)
 {
     struct td_arena arena;
     struct exec_tx tx;
@@ -44,9 +46,40 @@ static bool check_transaction(struct l1_session *s, struct td_bytes raw)
                             "with `cast mktx` "
                             "or a wallet's eth_signTransaction",
                             exec_tx_verdict_text(verdict));
+    *sender = tx.sender;
+    *nonce = tx.nonce;
     if (node_loss_by_replay(&tx) && !s->development)
         return session_fail(s, NODE_EXIT_CHECK_FAILED, NODE_LOSS_BY_REPLAY);
     return tx.is_create || bridge_check_call(s, &tx.to, !exec_u256_is_zero(&tx.value), tx.data);
+}
+
+/* Forcing must work without a node, and against one that censors. */
+static bool check_nonce(struct l1_session *s, const struct td_addr *sender, uint64_t nonce)
+{
+    char refusal[SESSION_LINE_BYTES];
+    struct l1_head head;
+    json_t *status;
+    uint64_t next;
+    if (!session_has_node(s) || l1_rpc_head(s->l2, L1_LATEST, &head) != TD_OK ||
+        l1_rpc_nonce(s->l2, sender, &head, &next) != TD_OK || next <= nonce)
+        return s->code == NODE_EXIT_OK;
+    if (!session_trusts(s, s->o->rpc)) {
+        node_cli_warn(s->cli, s->err,
+                      "a remote node says that its nonce is used; L2 would skip it");
+        return true;
+    }
+    if (!session_ask(s, &status, refusal, "tandem_status", "[]"))
+        return false;
+    const bool is_stalled = json_is_true(json_object_get(status, "stalled"));
+    json_decref(status);
+    if (is_stalled) /* an escape may drop the block that has used it */
+        return true;
+    session_end(s);
+    session_put_text(s->result, "status", "skipped");
+    return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                        "nothing is sent: nonce %" PRIu64 " is used, so L2 would skip it\n"
+                        "It may have run already; the account's next nonce is %" PRIu64,
+                        nonce, next);
 }
 
 static const char *hash_text(char out[TD_HASH_TEXT_BYTES], struct td_bytes bytes)
@@ -88,13 +121,16 @@ static bool force_signed(struct l1_session *s)
     uint8_t raw[EXEC_INBOX_DATA_BYTES_MAX];
     char hash[TD_HASH_TEXT_BYTES];
     struct exec_inbox_op op = {.kind = EXEC_INBOX_RAW, .data.ptr = raw};
+    struct td_addr sender;
+    uint64_t nonce;
     bool started;
     if (!read_hex(s, "the transaction", bridge_options(s)->argument, raw, &op.data.len) ||
-        !learn_chain_id(s) || !check_transaction(s, op.data) ||
+        !learn_chain_id(s) || !check_transaction(s, op.data, &sender, &nonce) ||
         !session_begin(s, "force %s", hash_text(hash, op.data)))
         return false;
     session_say(s, "forcing transaction %s", hash);
-    if (!session_started(s, &(struct session_step){.name = NAME}, &started))
+    if (!session_started(s, &(struct session_step){.name = NAME}, &started) ||
+        !(started || check_nonce(s, &sender, nonce)))
         return false;
     return td_addr_is_zero(&s->contract) ? force_without_bridge(s, NAME, op.data)
                                          : bridge_submit(s, NAME, &op);

@@ -76,7 +76,7 @@ static bool refund_entry(struct l1_session *s, const struct bridge_entry *entry,
     const bool good = refundable != NULL || bridge_list(s, NULL, match_failure, &search);
     json_decref(answer);
     if (!good || search.params[0] == '\0')
-        return good;
+        return good && (refundable != NULL || bridge_listed_all(s));
     *failed = true;
     session_say(s, "request %" PRIu64 " failed on L2; claiming its refund", entry->op.index);
     return bridge_collect(s, search.params, entry);

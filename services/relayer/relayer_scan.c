@@ -168,6 +168,13 @@ static bool read_page(struct relayer *r, struct relayer_chain *source, struct re
                    "[{\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]", from.batch,
                    from.index))
         return false;
+    if (session_get_number(&after.batch, page, "oldest")) {
+        json_decref(page);
+        return layer_fail(&source->at,
+                          "its node began with a snapshot, and lacks the transfers before batch "
+                          "%" PRIu64 "; use an older node",
+                          after.batch);
+    }
     const json_t *list = json_object_get(page, "transfers"), *next = json_object_get(page, "next");
     bool good = json_is_array(list) && json_array_size(list) <= PAGE_ITEMS;
     for (size_t i = 0; good && i < json_array_size(list); i++) {

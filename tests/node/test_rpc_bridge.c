@@ -7,6 +7,7 @@
 
 #include "base/core/hex.h"
 #include "chain/batch/archive.h"
+#include "chain/blocks/messages.h"
 #include "chain/snapshot/prune.h"
 #include "l1/calls/order.h"
 #include "node/rpc/rpc_internal.h"
@@ -572,6 +573,21 @@ Test(rpc_bridge, the_list_begins_behind_what_is_final_filters_and_comes_in_pages
     cr_expect_eq(listed(params), 2);
     cr_expect_eq(listed("{\"batch\":\"0xffffffffffffffff\"}"), 0);
     cr_expect_not_null(strstr(rpc_call(&w, 0, "tandem_getWithdrawals", "7"), "-32602"));
+}
+
+Test(rpc_bridge, the_list_says_that_it_lacks_the_batches_before_a_snapshot)
+{
+    for (unsigned i = 0; i < 2; i++) {
+        (void)withdraw(&BOB, 1);
+        block(true);
+    }
+    cr_expect(listed("{\"batch\":\"0x0\"}") == 2 && json_object_get(answer, "oldest") == NULL);
+    cr_assert_eq(store_chain_begin(w.bed.writer), TD_OK);
+    node_messages_put_first_batch(w.bed.writer, 1);
+    cr_assert_eq(store_chain_commit(w.bed.writer, &w.bed.error), TD_OK);
+    cr_expect_eq(listed("{\"batch\":\"0x0\"}"), 1);
+    EXPECT("oldest", "0x1");
+    cr_expect(listed("{\"batch\":\"0x1\"}") == 1 && json_object_get(answer, "oldest") == NULL);
 }
 
 /* ---- orders */

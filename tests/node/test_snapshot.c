@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chain/blocks/messages.h"
 #include "chain/blocks/recent.h"
 #include "node/shell/snapshot.h"
 #include "tests/chain/ambiguous.h"
@@ -109,6 +110,12 @@ Test(snapshot, a_node_starts_from_one_of_version_2, .fini = tear_down)
             store_chain_reader_open(&r, bed.node[i].database, &bed.genesis->genesis_hash, &why),
             TD_OK);
         cr_expect_eq(node_recent_window_read(windows[i], &cursor, r), TD_OK);
+        uint8_t room[64];
+        struct td_arena arena;
+        uint64_t first;
+        td_arena_init(&arena, room, sizeof room);
+        cr_assert_eq(node_messages_first_batch(&first, r, &arena), TD_OK);
+        cr_expect_eq(first > 0, i == 1, "it knows that it lacks their messages");
         store_chain_reader_close(r);
     }
     cr_expect_arr_eq(windows[0], windows[1], sizeof windows[0]);

@@ -338,6 +338,8 @@ static json_t *list_transfers(uint32_t source, const char *params)
               session_get_number(&index, json_array_get(asked, 0), "index"));
     json_decref(asked);
     world.first_batch = source == 1 && batch < world.first_batch ? batch : world.first_batch;
+    json_t *oldest = batch < world.oldest_batch ? quantity(world.oldest_batch) : NULL;
+    batch = oldest != NULL ? world.oldest_batch : batch;
     while (batch < w.finalized[source] && json_array_size(list) < PAGE_ITEMS) {
         if (index == w.sizes[source][batch]) {
             batch++;
@@ -351,8 +353,8 @@ static json_t *list_transfers(uint32_t source, const char *params)
                             quantity(t->deadline), "total", quantity(t->total), "token",
                             t->token == 0 ? json_null() : json_sprintf("0x%040x", t->token)));
     }
-    return json_pack("{so s{so so}}", "transfers", list, "next", "batch", quantity(batch), "index",
-                     quantity(index));
+    return json_pack("{so* so s{so so}}", "oldest", oldest, "transfers", list, "next", "batch",
+                     quantity(batch), "index", quantity(index));
 }
 
 static json_t *answer_to(uint32_t layer, const char *method, const char *params)

@@ -35,6 +35,7 @@ struct world {
     bool denies[1 + WORLD_CHAINS];       /* that it has any root or announcement */
     uint64_t node_era[1 + WORLD_CHAINS]; /* as its node says */
     bool frozen;                         /* endpoints answer with one block for ever */
+    uint64_t oldest_batch;               /* that the nodes can list */
     uint64_t l1_fee_gwei;                /* of each transaction there */
     void (*each_round)(void);            /* or NULL */
     uint32_t count;

@@ -146,6 +146,20 @@ Test(relayer, strangers_cost_it_a_budget_at_once_and_then_one_in_a_day)
     cr_expect_geq(world_delivered(), 28);
 }
 
+Test(relayer, a_node_from_a_snapshot_makes_it_skip_no_transfer)
+{
+    for (uint32_t batch = 0; batch < 2; batch++) {
+        SEND(1, 1, 2, .token = 0);
+        world_finalize(1);
+    }
+    world.oldest_batch = 1;
+    cr_expect_eq(relay(HOUR, "--once", NULL), NODE_EXIT_CHECK_FAILED);
+    cr_expect(logged("before batch 1"), "%s", world.log);
+    world.oldest_batch = 0;
+    run(HOUR);
+    cr_expect_eq(world_delivered(), 2);
+}
+
 /* ---- eras */
 
 static void begin_an_era_after_an_hour(void)

@@ -156,6 +156,31 @@ class SharedAccount(Case):
             self.assertRegex(said, f"could run: .*{why}")
         self.assertEqual(self.requests(), before)
 
+    def ask_through(self, results: dict, *words: str, code: int, host: str = "127.0.0.1") -> str:
+        """With a node of L2 that has these results, and otherwise answers as L1 does."""
+        results = {"tandem_l1Contracts": {"l1ChainId": self.l1("eth_chainId"), "chain": CHAIN}, **results}
+        with Endpoint(self.l1.url, lambda method, _: method in results and {"result": results[method]}) as node:
+            return run(TANDEM, *words, "--no-wait", "--home", self.home, "--sender", self.net / "l1/deployer", "--l1",
+                       self.l1.url, "--l1.confirmations", "latest", "--rpc", node.url.replace("127.0.0.1", host),
+                       code=code).stderr
+
+    def test_only_a_trusted_node_keeps_a_used_nonce_from_being_forced(self) -> None:
+        self.l1("evm_setAutomine", True)
+        self.addCleanup(self.l1, "evm_setAutomine", False)
+        before, raw = self.requests(), Key(DEV_KEYS[1]).signed(unsigned(0, DEPLOYER, 1))
+        node = {"eth_getTransactionCount": "0x1", "tandem_getRequest": None}
+        self.assertIn("nonce 0 is used", self.ask_through(node, "force", raw, code=1))
+        self.assertEqual(self.requests(), before)
+        # The command does not know this name of loopback as one.
+        self.assertIn("warning: a remote node", self.ask_through(node, "force", raw, code=0, host="[::ffff:127.0.0.1]"))
+        self.ask_through(node | {"tandem_status": {"stalled": True}}, "force",
+                         Key(DEV_KEYS[1]).signed(unsigned(0, DEPLOYER, 2)), code=0)
+        self.assertEqual(self.requests(), before + 2)
+
+    def test_a_node_from_a_snapshot_cannot_say_that_nothing_is_unclaimed(self) -> None:
+        node = {"tandem_getWithdrawals": {"oldest": "0x5", "withdrawals": [], "next": None}}
+        self.assertIn("nothing before batch 5", self.ask_through(node, "bridge", "claim", code=1))
+
     def test_a_deposit_whose_result_was_lost_is_named_and_repeated_only_on_request(self):
         before = self.requests()
         self.assertEqual(self.deposit_at_once(lost=True), "")

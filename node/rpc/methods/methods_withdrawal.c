@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/core/hex.h"
+#include "chain/blocks/messages.h"
 #include "l1/calls/order.h"
 #include "node/rpc/blocks/batches.h"
 #include "node/rpc/blocks/messages.h"
@@ -358,16 +359,33 @@ static void list_batches(struct listing *l, const struct node_chain_point *newes
     }
 }
 
+/* An earlier batch must not pass for one without messages.  False: answered. */
+static bool read_oldest(struct node_rpc_call *c, uint64_t *out)
+{
+    enum td_error err;
+    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
+    if (err == TD_OK)
+        err = node_messages_first_batch(out, r, &c->worker->arena);
+    node_rpc_fail_error(c, err, "messages");
+    return err == TD_OK;
+}
+
 static void answer_list(struct node_rpc_call *c, bool crossing)
 {
+    uint64_t oldest = 0;
     struct node_text *t = &c->out;
     struct listing l = {.c = c, .transfers = crossing};
     struct node_chain_point newest;
     if (!read_filter(c, &l) || ((crossing || l.has_recipient) && !knows_l2_bridge(c)) ||
-        !node_rpc_newest_point(c, &newest))
+        !node_rpc_newest_point(c, &newest) || !read_oldest(c, &oldest))
         return;
     node_text_open(t, '{');
     node_text_put_quantity(t, "first", l.batch);
+    if (l.batch < oldest) {
+        node_text_put_quantity(t, "oldest", oldest);
+        l.batch = oldest;
+        l.index = 0;
+    }
     if (crossing)
         node_text_put_quantity(t, "open", newest.batch.number);
     node_text_key(t, crossing ? "transfers" : "withdrawals");

@@ -204,10 +204,12 @@ async function findByHash({ session, history }: Props, hash: string): Promise<st
 
 async function findByAddress({ session, history }: Props): Promise<string> {
   const to = userOf(session).address;
-  let count = 0;
+  let count = 0,
+    gap = "";
+  const onGap = () => (gap = " A node began with a snapshot, so older withdrawals or transfers may be missing.");
   for (const source of [session.client, ...session.others]) {
     for (const type of source === session.client ? (["withdrawal", "transfer"] as const) : (["transfer"] as const)) {
-      for await (const id of source.listMessages({ type, to })) {
+      for await (const id of source.listMessages({ type, to, onGap })) {
         history.add(await dated(session, { type, chain: source.chain.id, id }));
         count++;
       }
@@ -217,7 +219,7 @@ async function findByAddress({ session, history }: Props): Promise<string> {
     { ids, fromBlock } = await client.listDeposits({ address: to });
   for (const id of ids) history.add(await dated(session, { type: "deposit", chain: site.chain.id, id }));
   const limit = fromBlock > 0n ? ` Deposits before block ${fromBlock} of L1 are found only by their hash.` : "";
-  return `Found ${count + ids.length || "none"} for your address.${limit}`;
+  return `Found ${count + ids.length || "none"} for your address.${limit}${gap}`;
 }
 
 export function Activity(props: Props): JSX.Element {

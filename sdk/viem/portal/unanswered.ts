@@ -67,7 +67,8 @@ async function answersTo({ client, user }: Session, { type, to, block, batch }: 
     return ids.map((id) => ({ type, chain, id }));
   }
   const ids: MessageId[] = [];
-  for await (const id of client.listMessages({ type, to, fromBatch: batch })) {
+  // That batch had ended before the question, so a node may have begun with its snapshot.
+  for await (const id of client.listMessages({ type, to, fromBatch: batch, onGap: () => undefined })) {
     const receipt = "hash" in id && (await client.getTransactionReceipt({ hash: id.hash }));
     if (receipt && receipt.blockNumber >= block && isAddressEqual(receipt.from, user!.address)) ids.push(id);
   }

@@ -13,11 +13,12 @@ import {
   size,
   zeroAddress,
 } from "viem";
-import { getBalance, getCode, readContract } from "viem/actions";
-import { type BridgeClient, type ChainClient, getContracts } from "./contracts.js";
+import { getBalance, getCode, getTransactionCount, readContract } from "viem/actions";
+import { type BridgeClient, type ChainClient, getContracts, hasOwnNode } from "./contracts.js";
 import { TandemError } from "./errors.js";
 import { type RecipientOptions, checkCall, checkExistsThere, checkNotForeign, checkOwned } from "./loss.js";
 import { checkEscape } from "./risks.js";
+import { rpc } from "./rpc.js";
 import { type Call, type SendOptions, MAX_FEE, accountOf, estimate, isContract, recipientOf, sendFor } from "./send.js";
 import { GAS_MAX, checkCanRun } from "./signed.js";
 import {
@@ -198,17 +199,22 @@ export async function forceCall(client: BridgeClient, parameters: Call & Request
   );
 }
 
-/** Anybody's signed transaction, which keeps its hash and pays its own fee on L2. No node of L2 is asked. */
+/** Anybody's signed transaction, which keeps its hash and pays its own fee on L2. It needs no node of L2. */
 export async function forceTransaction(
   client: BridgeClient,
   parameters: { serializedTransaction: Hex } & FeeOptions,
 ): Promise<Hash> {
   const data = parameters.serializedTransaction,
-    { chainId, to, r, value, data: input } = parseTransaction(data);
+    { chainId, to, r, value, nonce = 0, data: input } = parseTransaction(data);
   // Without a chain id anybody could repeat a call on other chains. Keyless creations rely on that.
   if (!r || (chainId === undefined ? to : chainId !== client.chain.id))
     throw new TandemError(`That is no signed transaction of chain ${client.chain.id}.`);
   if (to) await checkCall(client, { to, value, data: input });
-  await checkCanRun(data as TransactionSerialized);
+  const address = await checkCanRun(data as TransactionSerialized),
+    // A remote node must not be able to censor it.
+    next = hasOwnNode(client) ? await getTransactionCount(client, { address }).catch(() => 0) : 0;
+  // An escape from a halted chain may drop the block that has used it.
+  if (nonce < next && !(await rpc(client, "tandem_status")).stalled)
+    throw new TandemError(`Its nonce ${nonce} is used, so it would be skipped. It may have run already.`);
   return submit(client, Kind.signed, 0n, { to: zeroAddress, data }, parameters);
 }

@@ -112,21 +112,34 @@ export async function messageStatus(
   };
 }
 
-export type ListParameters = { type: "withdrawal" | "transfer"; to: Address; fromBatch?: number };
+export type ListParameters = {
+  type: "withdrawal" | "transfer";
+  to: Address;
+  fromBatch?: number;
+  /** Called at the list's end if the node lacks the batches before this one. Without it, that is an error. */
+  onGap?: (oldestBatch: number) => void;
+};
+
+function refuseGap(oldest: number): never {
+  throw new TandemError(`The node began with a snapshot, and lists nothing before batch ${oldest}. Ask an older node.`);
+}
 
 /** What `listMessages` names, as the node lists it. */
 export async function* listedFor(
   client: ChainClient,
-  { type, to, fromBatch = 0 }: ListParameters,
+  { type, to, fromBatch = 0, onGap = refuseGap }: ListParameters,
 ): AsyncGenerator<RpcPlace & { transactionHash?: Hash; order?: RpcOrder }> {
   const filter = { to, recipient: to };
   const pageAt = (place: RpcPlace) =>
     rpc(client, type === "transfer" ? "tandem_getTransfers" : "tandem_getWithdrawals", { ...filter, ...place });
+  let oldest: string | undefined;
   for (let next: RpcPlace | null = { batch: toHex(fromBatch), index: "0x0" }; next;) {
     const page = await pageAt(next);
+    oldest ??= page.oldest;
     yield* "transfers" in page ? page.transfers : page.withdrawals;
     next = page.next;
   }
+  if (oldest) onGap(Number(oldest));
 }
 
 /** Withdrawals or transfers from this chain to a recipient, fast or standard, finished or not, the oldest first. */

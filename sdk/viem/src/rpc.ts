@@ -37,7 +37,7 @@ type Withdrawal =
 type Transfer =
   | (Payment & Quantities<"destination" | "total" | "deadline" | "message"> & { type: "transfer"; from: Address })
   | { type: "introduction" };
-type Page = { first: Hex; next: RpcPlace | null };
+type Page = { first: Hex; oldest?: Hex; next: RpcPlace | null };
 
 type Rollup = Quantities<"l1Block" | "era" | "councilFreezeUntil"> &
   Partial<Quantities<"bridgeBalance" | "unbacked" | "committee" | "committeeMembers" | "committeeQuorum">> &

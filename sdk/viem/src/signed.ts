@@ -1,6 +1,7 @@
 // What can be known of a signed transaction without the state, as in executor/tx/check.c. The chain skips one that
 // breaks these rules, and keeps what was paid for its request or envelope.
 import {
+  type Address,
   type TransactionSerializable,
   type TransactionSerialized,
   hexToBytes,
@@ -23,8 +24,8 @@ export function intrinsicGas(tx: TransactionSerializable): bigint {
   return BigInt(21_000 + Math.max(10 * tokens, 4 * tokens + creation + access + 25_000 * authorizationList.length));
 }
 
-/** viem's parser has refused a tip above the fee cap. */
-export async function checkCanRun(serializedTransaction: TransactionSerialized): Promise<void> {
+/** Returns the sender. viem's parser has refused a tip above the fee cap. */
+export async function checkCanRun(serializedTransaction: TransactionSerialized): Promise<Address> {
   const tx = parseTransaction(serializedTransaction),
     { gas = 0n, s = "0x0" } = tx,
     least = intrinsicGas(tx);
@@ -36,4 +37,5 @@ export async function checkCanRun(serializedTransaction: TransactionSerialized):
   need(gas >= least && gas <= GAS_MAX, `a gas limit from ${least} to ${GAS_MAX}`);
   const sender = await recoverTransactionAddress({ serializedTransaction }).catch(() => undefined);
   need(sender && BigInt(s) <= S_MAX, "a valid signature");
+  return sender!;
 }

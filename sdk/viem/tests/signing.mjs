@@ -11,7 +11,8 @@ const ID = 271828,
   [contract, to] = ["22", "d1"].map((byte) => "0x" + byte.repeat(20)),
   account = privateKeyToAccount(generatePrivateKey()),
   signedFor = [];
-let named = 1;
+let named = 1,
+  stalled = false;
 
 function answer(path, method, [first] = []) {
   if (path === "/l1" && method === "eth_call")
@@ -19,8 +20,9 @@ function answer(path, method, [first] = []) {
   if (path === "/l1") return { eth_chainId: "0x1", eth_getCode: first === contract ? "0x60" : "0x" }[method];
   if (method === "eth_sendRawTransaction") signedFor.push(parseTransaction(first).chainId);
   return {
-    tandem_status: { chainId: toHex(named), volition: { open: true, members: [to], quorum: "0x1" } },
+    tandem_status: { chainId: toHex(named), stalled, volition: { open: true, members: [to], quorum: "0x1" } },
     tandem_l1Contracts: { l1ChainId: "0x1", chain: contract },
+    tandem_getWithdrawals: { oldest: "0x5", withdrawals: [{ batch: "0x6", index: "0x0" }], next: null },
     tandem_getTwin: { risks: [] },
     eth_chainId: toHex(named),
     eth_getCode: "0x60",
@@ -79,7 +81,7 @@ async function signsForAConfirmedId() {
 
 async function forcesNothingThatCanNeverRun() {
   const client = await connect({ rpc: own, l1Rpc, account }),
-    sign = (changes) => account.signTransaction({ ...payment, chainId: ID, maxFeePerGas: 1n, ...changes }),
+    sign = (changes) => account.signTransaction({ ...payment, chainId: ID, nonce: 7, maxFeePerGas: 1n, ...changes }),
     force = (serializedTransaction) => client.forceTransaction({ serializedTransaction }),
     { r, s, yParity, ...fields } = parseTransaction(await sign());
   for (const [changes, least] of [
@@ -95,12 +97,26 @@ async function forcesNothingThatCanNeverRun() {
     { r, s: toHex(CURVE_ORDER - BigInt(s)), yParity: 1 - yParity },
   ])
     await assert.rejects(force(serializeTransaction({ ...fields, v: undefined }, signature)), /a valid signature/);
+  const used = { serializedTransaction: await sign({ nonce: 6 }) };
+  await assert.rejects(client.forceTransaction(used), /nonce 6 is used/);
+  await assert.rejects((await connect({ rpc, contract, l1Rpc, account })).forceTransaction(used), /not served/);
+  stalled = true;
+  await assert.rejects(client.forceTransaction(used), /not served/);
   // This L1 takes no request, so a good one gets as far as that.
   await assert.rejects(force(await sign()), /not served/);
+}
+
+async function saysThatAListBeginsAtASnapshot() {
+  const client = await connect({ rpc: own }),
+    gaps = [],
+    list = (more) => Array.fromAsync(client.listMessages({ type: "withdrawal", to, ...more }));
+  await assert.rejects(list(), /nothing before batch 5/);
+  assert.deepEqual([await list({ onGap: (batch) => gaps.push(batch) }), gaps], [[{ batch: 6, index: 0 }], [5]]);
 }
 
 await signsNothingForAnIdInDoubt();
 await signsForAConfirmedId();
 await forcesNothingThatCanNeverRun();
+await saysThatAListBeginsAtASnapshot();
 server.close();
 server.closeAllConnections();
