@@ -21,55 +21,64 @@ GPU_FN struct selectors selectors_on(const struct gpu_coset *c, uint32_t log_row
 
 GPU_FN const uint32_t *column_of(const struct gpu_table *table, uint32_t operand)
 {
-    const uint32_t *first = operand & GPU_COLUMN_FIXED ? GPU_AT(const uint32_t, table->fixed)
-                                                       : GPU_AT(const uint32_t, table->main);
-    return first + ((size_t)(operand % GPU_COLUMN) << table->log_rows);
+    const uint64_t first = operand & GPU_COLUMN_FIXED ? table->fixed : table->main;
+    return GPU_AT(const uint32_t,
+                  first + (uint64_t)(operand % GPU_COLUMN) * (4u << table->log_rows));
 }
 
-struct reader {
-    const struct gpu_table *table;
-    struct quad *slots;
-    uint32_t pitch; /* of slots */
-    uint32_t row;   /* the first of four */
-    struct quad previous;
+struct machine {
+    char *slots;
+    uint32_t pitch_bytes;
+    struct quad accumulator;
 };
 
-GPU_FN struct quad operand(const struct reader *r, uint32_t x)
+GPU_FN struct quad *slot(const struct machine *m, uint32_t index)
 {
-    if (x == GPU_PREVIOUS)
-        return r->previous;
-    if (x < GPU_COLUMN)
-        return r->slots[x * r->pitch];
-    if (x & GPU_IMMEDIATE) {
-        const uint32_t v = x - GPU_IMMEDIATE;
-        const struct quad same = {{v, v, v, v}};
-        return same;
-    }
-    const uint32_t *column = column_of(r->table, x);
-    const struct quad q = *(const struct quad *)(column + r->row);
-    if (!(x & GPU_COLUMN_NEXT))
-        return q;
+    return (struct quad *)(m->slots + index * m->pitch_bytes);
+}
+
+GPU_FN struct quad cells_of(const struct gpu_table *table, uint32_t operand, uint32_t row)
+{
+    const uint32_t *column = column_of(table, operand), *at = column + row;
+    if (!(operand & GPU_COLUMN_NEXT))
+        return *(const struct quad *)at;
     const struct quad next = {
-        {q.w[1], q.w[2], q.w[3], column[(r->row + 4) & ((1u << r->table->log_rows) - 1)]}};
+        {at[1], at[2], at[3], column[(row + 4) & ((1u << table->log_rows) - 1)]}};
     return next;
 }
 
-GPU_FN struct quad operate(uint32_t code, struct quad a, struct quad b)
+/* Returns false at the end of a bundle. */
+GPU_FN bool operate(struct machine *m, struct gpu_op op)
 {
+    const uint32_t from = op.a_to_code & GPU_NO_SLOT;
+    const uint32_t to = op.a_to_code >> GPU_SLOT_BITS & GPU_NO_SLOT;
+    const uint32_t code = (op.a_to_code & ~GPU_OP_YIELDS) >> 2 * GPU_SLOT_BITS;
+    const uint32_t immediate = op.b - GPU_IMMEDIATE;
+    struct quad b = {{immediate, immediate, immediate, immediate}};
+    uint32_t *a = m->accumulator.w;
+
+    if (code == GPU_OP_END)
+        return false;
+    if (from != GPU_NO_SLOT)
+        m->accumulator = *slot(m, from);
+    if (op.b < GPU_IMMEDIATE)
+        b = *slot(m, op.b);
     if (code == GPU_OP_MUL) {
         GPU_UNROLLED
         for (uint32_t i = 0; i < 4; i++)
-            a.w[i] = kb_mul(a.w[i], b.w[i]);
+            a[i] = kb_mul(a[i], b.w[i]);
     } else if (code == GPU_OP_ADD) {
         GPU_UNROLLED
         for (uint32_t i = 0; i < 4; i++)
-            a.w[i] = kb_add(a.w[i], b.w[i]);
+            a[i] = kb_add(a[i], b.w[i]);
     } else {
         GPU_UNROLLED
         for (uint32_t i = 0; i < 4; i++)
-            a.w[i] = kb_sub(a.w[i], b.w[i]);
+            a[i] = kb_lift(code == GPU_OP_SUB ? a[i] - b.w[i] : b.w[i] - a[i]);
     }
-    return a;
+    if (to != GPU_NO_SLOT)
+        *slot(m, to) = m->accumulator;
+    return true;
 }
 
 GPU_FN void constraints(const struct gpu_constraints *a, struct gpu_thread t)
@@ -77,44 +86,51 @@ GPU_FN void constraints(const struct gpu_constraints *a, struct gpu_thread t)
     const uint32_t log_rows = a->table.log_rows, row = t.x * a->block_rows + 4 * t.id;
     if (4 * t.id >= a->block_rows || row >> log_rows != 0)
         return;
-    const struct gpu_op *ops = GPU_AT(const struct gpu_op, a->ops), header = ops[t.y];
-    const struct gpu_ext *alpha = GPU_AT(const struct gpu_ext, a->alphas) - header.a;
-    struct reader r = {&a->table, (struct quad *)t.shared + t.id, a->block_rows / 4, row, {{0}}};
+    const struct gpu_bundle *next =
+        GPU_AT(const struct gpu_bundle, a->bundles) + a->chunks.bundles[t.y];
+    const struct gpu_ext *alpha =
+        GPU_AT(const struct gpu_ext, a->alphas) - a->chunks.constraints[t.y];
+    struct machine m = {(char *)gpu_keep_shared(t.shared + 4 * t.id), 4 * a->block_rows, {{0}}};
     struct ext_sum sums[4] = {{{0}}};
 
     GPU_ROLLED
     for (uint32_t i = 0; i < 4 && a->coset.has_selectors; i++) {
         const struct selectors s = selectors_on(&a->coset, log_rows, row + i);
-        r.slots[0].w[i] = s.first;
-        r.slots[r.pitch].w[i] = s.last;
-        r.slots[2 * r.pitch].w[i] = s.step;
+        slot(&m, 0)->w[i] = s.first;
+        slot(&m, 1)->w[i] = s.last;
+        slot(&m, 2)->w[i] = s.step;
     }
-    /* Each operation is fetched while the one before it runs; a last one ends the chunk. */
-    ops += header.to;
+    struct gpu_bundle following = *next;
+    struct quad cells[GPU_BUNDLE_LOADS] = {{{0}}};
+    struct gpu_ext weight = ext_of(0);
     GPU_ROLLED
-    for (struct gpu_op op = *ops, next; op.code != GPU_OP_END; op = next) {
-        next = *++ops;
-        const struct quad x = operand(&r, op.a);
-        if (op.code == GPU_OP_YIELD) {
-            const struct gpu_ext weight = *--alpha;
-            GPU_UNROLLED
-            for (uint32_t i = 0; i < 4; i++)
-                ext_accumulate(&sums[i], weight, x.w[i]);
-            continue;
-        }
-        r.previous = operate(op.code, x, operand(&r, op.b));
-        if (op.to != 0)
-            r.slots[op.to * r.pitch] = r.previous;
-    }
-    uint32_t *out = GPU_AT(uint32_t, a->out) + (t.y << log_rows) + row;
-    GPU_UNROLLED
-    for (uint32_t k = 0; k < 5; k++) {
-        struct quad q;
+    for (uint32_t left = a->chunks.bundles[t.y + 1] - a->chunks.bundles[t.y]; left > 0; left--) {
+        const struct gpu_bundle now = following;
+        const bool yields = (now.ops[0].a_to_code & GPU_OP_YIELDS) != 0;
+        following = *++next;
         GPU_UNROLLED
-        for (uint32_t i = 0; i < 4; i++)
-            q.w[i] = kb_reduce(sums[i].c[k]);
-        *(struct quad *)(out + ((size_t)k << (log_rows + a->log_chunks))) = q;
+        for (uint32_t i = 0; i < GPU_BUNDLE_LOADS; i++) {
+            if (now.loads[i] != 0)
+                cells[i] = cells_of(&a->table, now.loads[i], row);
+        }
+        if (yields)
+            weight = *--alpha;
+        GPU_UNROLLED
+        for (uint32_t i = 0; i < GPU_BUNDLE_OPS; i++) {
+            if (!operate(&m, now.ops[i]))
+                break;
+        }
+        GPU_UNROLLED
+        for (uint32_t i = 0; i < 4 && yields; i++)
+            ext_accumulate(&sums[i], weight, m.accumulator.w[i]);
+        GPU_UNROLLED
+        for (uint32_t i = 0; i < GPU_BUNDLE_LOADS; i++) {
+            if (now.loads[i] != 0)
+                *slot(&m, now.loads[i] >> (32 - GPU_SLOT_BITS)) = cells[i];
+        }
     }
+    quads_store(GPU_AT(uint32_t, a->out) + (t.y << log_rows) + row,
+                (size_t)1 << (log_rows + a->log_chunks), sums);
 }
 
 GPU_FN void split(const struct gpu_split *a, struct gpu_thread t)

@@ -58,11 +58,11 @@ GPU_FN uint32_t kb_mul(uint32_t a, uint32_t b)
     return kb_reduce((uint64_t)a * b);
 }
 
-/* sum + a b, kept below 2^32 p: many products share one kb_reduce. */
+/* sum + a b, kept below 2^32 p: many products share one kb_reduce.  The sum may hold one more
+ * product of two elements, from gpu_mad, since 2 p^2 < 2^32 p. */
 GPU_FN uint64_t kb_accumulate(uint64_t sum, uint32_t a, uint32_t b)
 {
-    sum += (uint64_t)a * b;
-    return (uint64_t)kb_drop((uint32_t)(sum >> 32)) << 32 | (uint32_t)sum;
+    return gpu_drop_high(gpu_mad(a, b, sum), TD_KB_P);
 }
 
 GPU_FN uint32_t kb_mont(uint32_t plain)
@@ -160,6 +160,17 @@ GPU_FN void ext_accumulate(struct ext_sum *sum, struct gpu_ext a, uint32_t by)
         sum->c[i] = kb_accumulate(sum->c[i], a.c[i], by);
 }
 
+/* The same for term i of a sum of elements, in which every other term is corrected, and the last.
+ */
+GPU_FN void ext_accumulate_term(struct ext_sum *sum, struct gpu_ext a, uint32_t by, uint32_t i,
+                                uint32_t count)
+{
+    GPU_UNROLLED
+    for (uint32_t k = 0; k < 5; k++)
+        sum->c[k] = (count - i) % 2 == 0 ? gpu_mad(a.c[k], by, sum->c[k])
+                                         : kb_accumulate(sum->c[k], a.c[k], by);
+}
+
 GPU_FN struct gpu_ext ext_reduce(const struct ext_sum *sum)
 {
     struct gpu_ext x;
@@ -169,13 +180,31 @@ GPU_FN struct gpu_ext ext_reduce(const struct ext_sum *sum)
     return x;
 }
 
+/* Moved by one instruction. */
+struct __attribute__((aligned(16))) quad {
+    uint32_t w[4];
+};
+
+/* The sums of four neighbouring rows. */
+GPU_FN void quads_store(uint32_t *at, size_t pitch, const struct ext_sum *sums)
+{
+    GPU_UNROLLED
+    for (uint32_t k = 0; k < 5; k++) {
+        struct quad q;
+        GPU_UNROLLED
+        for (uint32_t i = 0; i < 4; i++)
+            q.w[i] = kb_reduce(sums[i].c[k]);
+        *(struct quad *)(at + k * pitch) = q;
+    }
+}
+
 /* Adds the sum of b_i (a X^i), with X^5 = 1 - X^2: 25 products. */
 GPU_FN void ext_accumulate_product(struct ext_sum *sum, struct gpu_ext a, struct gpu_ext b)
 {
     GPU_UNROLLED
     for (uint32_t i = 0; i < 5; i++) {
         struct gpu_ext times_x = {{a.c[4], a.c[0], kb_sub(a.c[1], a.c[4]), a.c[2], a.c[3]}};
-        ext_accumulate(sum, a, b.c[i]);
+        ext_accumulate_term(sum, a, b.c[i], i, 5);
         a = times_x;
     }
 }
@@ -196,7 +225,7 @@ GPU_FN struct gpu_ext ext_inverse(struct gpu_ext a, const struct gpu_frobenius *
         struct ext_sum sum = {{0}};
         GPU_UNROLLED
         for (uint32_t i = 0; i < 5; i++)
-            ext_accumulate(&sum, frobenius->of[i], norm.c[i]);
+            ext_accumulate_term(&sum, frobenius->of[i], norm.c[i], i, 5);
         conjugates = ext_reduce(&sum);
         norm = ext_mul(conjugates, a);
     }

@@ -124,7 +124,7 @@ void gpu_divide(const struct gpu_proof *w, uint64_t out, struct gpu_mix mix, uin
 
     mix.out = mixed.at;
     gpu_upload(w->lane, mix.weights, weights, 2 * sizeof *weights * (mix.width + (1u << log_k)));
-    GPU_RUN(w->lane, GPU_MIX, mix, .threads = (1u << log) / GPU_MIX_ROWS,
+    GPU_RUN(w->lane, GPU_MIX, mix, .blocks = ((1u << log) + GPU_MIX_ROWS - 1) / GPU_MIX_ROWS * 2,
             .traffic_bytes = gpu_bytes(mix.width + 2 * PRV_EXT_DEGREE, log));
     gpu_evaluate(w->lane, mixed, mixed.at, deep.twiddles, 0);
     GPU_RUN(w->lane, GPU_DEEP, deep, .threads = 1u << log,

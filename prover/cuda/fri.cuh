@@ -30,11 +30,22 @@ GPU_FN void dot(const struct gpu_dot *a, struct gpu_thread t)
         struct ext_sum sums[GPU_DOT_COLUMNS] = {{{0}}};
         uint32_t end = gpu_min(rows, (t.y + 1) * GPU_DOT_ROWS);
         GPU_ROLLED
-        for (uint32_t k = t.y * GPU_DOT_ROWS + t.id; k < end; k += 256) {
-            struct gpu_ext weight = ext_load(weights + k, rows);
+        for (uint32_t k = t.y * GPU_DOT_ROWS + 4 * t.id; k < end; k += 4 * 256) {
+            struct quad w[5], x[GPU_DOT_COLUMNS];
             GPU_UNROLLED
             for (uint32_t c = 0; c < GPU_DOT_COLUMNS; c++)
-                ext_accumulate(&sums[c], weight, c < width ? columns[c * rows + k] : 0);
+                x[c] = *(const struct quad *)(columns + (gpu_min(c, width - 1) * rows + k));
+            GPU_UNROLLED
+            for (uint32_t i = 0; i < 5; i++)
+                w[i] = *(const struct quad *)(weights + (i * rows + k));
+            GPU_UNROLLED
+            for (uint32_t i = 0; i < 4; i++) {
+                const struct gpu_ext weight = {
+                    {w[0].w[i], w[1].w[i], w[2].w[i], w[3].w[i], w[4].w[i]}};
+                GPU_UNROLLED
+                for (uint32_t c = 0; c < GPU_DOT_COLUMNS; c++)
+                    ext_accumulate_term(&sums[c], weight, x[c].w[i], i, 4);
+            }
         }
         GPU_UNROLLED
         for (uint32_t c = 0; c < GPU_DOT_COLUMNS; c++)
@@ -47,44 +58,39 @@ GPU_FN void dot(const struct gpu_dot *a, struct gpu_thread t)
     }
 }
 
-/* Four columns at a time, so that enough loads are under way. */
+#define MIX_COLUMNS 8u /* at a time, so that enough loads are under way */
+
+/* Neighbouring blocks have the same rows for the two points, so columns are read from memory once.
+ */
 GPU_FN void mix(const struct gpu_mix *a, struct gpu_thread t)
 {
-    const size_t rows = (size_t)1 << a->log_rows, apart = rows / GPU_MIX_ROWS;
-    const uint32_t *columns = GPU_AT(const uint32_t, a->columns) + t.index;
-    struct ext_sum sums[2][GPU_MIX_ROWS] = {{{{0}}}};
-    if (t.index >= apart)
+    const size_t rows = (size_t)1 << a->log_rows;
+    const uint32_t point = t.x % 2, row = t.x / 2 * GPU_MIX_ROWS + 4 * t.id;
+    const uint32_t width = point < a->points ? a->width : 0;
+    const uint32_t *columns = GPU_AT(const uint32_t, a->columns) + row;
+    const struct gpu_ext *weights = GPU_AT(const struct gpu_ext, a->weights) + point;
+    struct ext_sum sums[4] = {{{0}}};
+    if (row >= rows)
         return;
     GPU_ROLLED
-    for (uint32_t first = 0; first < a->width; first += 4) {
-        uint32_t x[4][GPU_MIX_ROWS];
+    for (uint32_t first = 0; first < width; first += MIX_COLUMNS) {
+        struct quad x[MIX_COLUMNS] = {{{0}}};
         GPU_UNROLLED
-        for (uint32_t i = 0; i < 4; i++) {
-            const uint32_t c = gpu_min(first + i, a->width - 1);
+        for (uint32_t i = 0; i < MIX_COLUMNS; i++) {
+            const uint32_t c = gpu_min(first + i, width - 1);
             const uint32_t column = a->list == 0 ? c : GPU_AT(const uint32_t, a->list)[c];
-            GPU_UNROLLED
-            for (uint32_t k = 0; k < GPU_MIX_ROWS; k++)
-                x[i][k] = columns[column * rows + k * apart];
+            if (first + i < width)
+                x[i] = *(const struct quad *)(columns + column * rows);
         }
         GPU_UNROLLED
-        for (uint32_t i = 0; i < 4; i++) {
-            const struct gpu_ext *weights =
-                GPU_AT(const struct gpu_ext, a->weights) + 2 * (first + i);
+        for (uint32_t i = 0; i < MIX_COLUMNS; i++) {
+            const struct gpu_ext weight = weights[2 * gpu_min(first + i, width - 1)];
             GPU_UNROLLED
-            for (uint32_t point = 0; point < 2; point++) {
-                if (first + i >= a->width || point >= a->points)
-                    continue;
-                const struct gpu_ext weight = weights[point];
-                GPU_UNROLLED
-                for (uint32_t k = 0; k < GPU_MIX_ROWS; k++)
-                    ext_accumulate(&sums[point][k], weight, x[i][k]);
-            }
+            for (uint32_t k = 0; k < 4; k++)
+                ext_accumulate_term(&sums[k], weight, x[i].w[k], i, MIX_COLUMNS);
         }
     }
-    GPU_UNROLLED
-    for (uint32_t i = 0; i < 2 * GPU_MIX_ROWS; i++)
-        ext_store(GPU_AT(uint32_t, a->out) + 5 * rows * (i % 2) + i / 2 * apart + t.index, rows,
-                  ext_reduce(&sums[i % 2][i / 2]));
+    quads_store(GPU_AT(uint32_t, a->out) + 5 * rows * point + row, rows, sums);
 }
 
 GPU_FN void deep(const struct gpu_deep *a, struct gpu_thread t)

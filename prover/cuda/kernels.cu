@@ -14,7 +14,10 @@
 
 #ifdef __CUDACC__
 /* Of a multiprocessor, at least: left to itself, ptxas spills registers to make room for more. */
-#define RESIDENT_THREADS(name) (name == GPU_NTT_MIDDLE || name == GPU_INTT_MIDDLE ? 384 : 640)
+#define RESIDENT_THREADS(name)                                                                     \
+    (name == GPU_NTT_MIDDLE || name == GPU_INTT_MIDDLE               ? 384                         \
+     : name == GPU_CONSTRAINTS || name == GPU_MIX || name == GPU_DOT ? 512                         \
+                                                                     : 640)
 
 extern __shared__ uint32_t shared_words[];
 

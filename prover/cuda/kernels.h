@@ -125,21 +125,38 @@ struct gpu_grind {
 #define GPU_CONSTRAINTS_ROWS 256u /* of a block, at most */
 #define GPU_LOG_CHUNKS_MAX 5u
 
-/* An operand: GPU_IMMEDIATE + an element; a slot in shared memory, the selectors' first; the result
- * of the operation before; or a column. */
+/* An operand: GPU_IMMEDIATE + an element, a column, or below that a slot in shared memory.  The
+ * selectors have the first slots. */
 #define GPU_IMMEDIATE 0x80000000u
-#define GPU_PREVIOUS 0xFFFFu
 #define GPU_COLUMN 0x10000u
 #define GPU_COLUMN_FIXED 0x20000u
 #define GPU_COLUMN_NEXT 0x40000u
 
-enum gpu_code { GPU_OP_ADD, GPU_OP_SUB, GPU_OP_MUL, GPU_OP_YIELD, GPU_OP_END };
+#define GPU_BUNDLE_LOADS 4u
+#define GPU_BUNDLE_OPS 8u
+#define GPU_SLOT_BITS 12u
+#define GPU_NO_SLOT ((1u << GPU_SLOT_BITS) - 1)
 
-/* a op b, also into slot `to` unless that is 0; or yield a as the next constraint.  A program
- * begins with a header for each chunk: `to` is the index of its first operation, and `a` that of
- * its first constraint. */
-struct __attribute__((aligned(16))) gpu_op {
-    uint32_t code, to, a, b;
+enum gpu_code { GPU_OP_END, GPU_OP_ADD, GPU_OP_SUB, GPU_OP_SUB_FROM, GPU_OP_MUL };
+
+/* The accumulator becomes a op b, and is copied to slot `to`.  Without a slot a, it is the first
+ * operand itself.  Operand b is no column. */
+struct gpu_op {
+    uint32_t a_to_code; /* from the lowest bit on */
+    uint32_t b;
+};
+#define GPU_OP_YIELDS 0x80000000u /* in a bundle's first: it ends with a constraint */
+
+/* Operations, and beside them loads, which reach their slots after the last operation.  So no
+ * operation waits for memory. */
+struct __attribute__((aligned(16))) gpu_bundle {
+    uint32_t loads[GPU_BUNDLE_LOADS]; /* a column, and in the top bits its slot; 0: none */
+    struct gpu_op ops[GPU_BUNDLE_OPS];
+};
+
+/* Each chunk's first bundle and constraint; the last is followed by a spare bundle. */
+struct gpu_chunks {
+    uint32_t bundles[(1u << GPU_LOG_CHUNKS_MAX) + 1], constraints[1u << GPU_LOG_CHUNKS_MAX];
 };
 
 struct gpu_table {
@@ -159,8 +176,9 @@ struct gpu_coset {
 struct gpu_constraints {
     struct gpu_table table;
     struct gpu_coset coset;
-    uint64_t out, ops;
+    uint64_t out, bundles;
     uint64_t alphas; /* the end of the weights, which are struct gpu_ext, the first one's last */
+    struct gpu_chunks chunks;
     uint32_t log_chunks;
     uint32_t block_rows; /* as many as have room for their slots */
 };
@@ -291,7 +309,7 @@ struct gpu_dot {
     uint32_t width, log_rows, log_points;
 };
 
-#define GPU_MIX_ROWS 2u /* of a thread */
+#define GPU_MIX_ROWS 512u /* of a block; the grid has two blocks for them */
 
 /* Two weighted sums of all columns; weights[column][2], struct gpu_ext. */
 struct gpu_mix {

@@ -1,6 +1,6 @@
 # The host's part is always built; without nvcc it has no kernels, and says so.
-prover_cuda_src = files('attempt.c', 'check.c', 'columns.c', 'commit.c', 'device.c', 'driver.c', 'forms.c', 'fri.c',
-  'gpu.c', 'host.c',
+prover_cuda_src = files('attempt.c', 'bundles.c', 'check.c', 'columns.c', 'commit.c', 'device.c', 'driver.c',
+  'forms.c', 'fri.c', 'gpu.c', 'host.c',
   'leases.c', 'measure.c', 'mirror.c', 'packed.c', 'plan.c', 'program.c', 'regions.c', 'trace.c')
 prover_cuda_args = []
 if nvcc.found()

@@ -111,11 +111,6 @@ GPU_FN void shared_store(const uint32_t *v, uint32_t *at, uint32_t stride, uint3
 
 /* ---- the low pass: one half of shared memory for each of its two exchanges */
 
-/* Moved by one instruction. */
-struct __attribute__((aligned(16))) quad {
-    uint32_t w[4];
-};
-
 GPU_FN void ntt_low(const struct gpu_ntt *a, struct gpu_thread t)
 {
     struct tile tile = tile_of(a, t.y, t.x, GPU_NTT_LOW_LOG, false);

@@ -78,11 +78,11 @@ static void place_q(struct gpu_plan *out, uint64_t *next, const struct prv_set *
     }
 }
 
-uint64_t gpu_plan_ops_max(const struct prv_machine *machine, const struct prv_shape *shape)
+uint64_t gpu_plan_bundles_max(const struct prv_machine *machine, const struct prv_shape *shape)
 {
     uint64_t count = 0;
     for (uint32_t c = 0; c < machine->chip_count; c++)
-        count += shape->log_rows[c] != PRV_ABSENT ? gpu_program_ops_max(&machine->chips[c]) : 0;
+        count += shape->log_rows[c] != PRV_ABSENT ? gpu_program_bundles_max(&machine->chips[c]) : 0;
     return count;
 }
 
@@ -104,7 +104,7 @@ static void place_small(struct gpu_plan *out, uint64_t *next, const struct prv_m
         if (log != PRV_ABSENT && gpu_log_chunks_max(log) > 0)
             parts = most(parts, ext << (log + gpu_log_chunks_max(log)));
     }
-    out->ops = take(next, sizeof(struct gpu_op) * gpu_plan_ops_max(machine, shape));
+    out->bundles = take(next, sizeof(struct gpu_bundle) * gpu_plan_bundles_max(machine, shape));
     out->terms = take(next, sizeof(struct gpu_term) * gpu_plan_terms_max(machine, shape));
     out->own_parts = take(next, parts);
     out->parts = take(next, parts);

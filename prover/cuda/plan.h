@@ -30,7 +30,7 @@ struct gpu_plan {
      */
     uint32_t zeros[PRV_TREE_COUNT];
     uint64_t least_bytes, bytes; /* what it needs; what it takes */
-    uint64_t ops, terms;         /* of all chips: their programs, their interactions */
+    uint64_t bundles, terms;     /* of all chips: their programs, their interactions */
     uint64_t own_parts, parts;   /* what the chunks of one program give, and of its interactions */
     uint64_t alphas, sums, totals, dots, nonce, list, gathered;
     struct gpu_class_plan classes[PRV_HEIGHTS_MAX];
@@ -50,8 +50,8 @@ struct gpu_plan {
 
 #define GPU_LIST_MAX (PRV_QUERIES_MAX * PRV_LOG_DOMAIN_MAX) /* gathered at once: a tree's paths */
 
-/* Returns the most operations that the programs of all tables of this shape have. */
-uint64_t gpu_plan_ops_max(const struct prv_machine *machine, const struct prv_shape *shape);
+/* Returns the most bundles that the programs of all tables of this shape have. */
+uint64_t gpu_plan_bundles_max(const struct prv_machine *machine, const struct prv_shape *shape);
 /* The same for the terms of their interactions. */
 uint64_t gpu_plan_terms_max(const struct prv_machine *machine, const struct prv_shape *shape);
 

@@ -1,6 +1,7 @@
 #include "prover/cuda/program.h"
 
 #include "base/core/assert.h"
+#include "prover/cuda/bundles.h"
 
 #define BLOCK_ROWS_MIN 32u
 #define LOG_LAUNCH 18u      /* rows: about as many as a large device works on at once */
@@ -30,8 +31,10 @@ struct compiler {
     uint32_t *yields; /* by constraint: an operand */
     uint32_t *costs;  /* by constraint, and one more: of all before it */
     uint32_t *stack;  /* [value_count] */
-    struct gpu_op *ops;
+    struct gpu_listed *ops;
     uint32_t op_count, op_end;
+    struct gpu_bundle *bundles;
+    uint32_t first_bundle, bundle_end;
     uint32_t chunk; /* its first operation */
     bool saves_slots, has_selectors;
 };
@@ -42,12 +45,18 @@ uint32_t gpu_log_chunks_max(uint32_t log_rows)
     return log < GPU_LOG_CHUNKS_MAX ? log : GPU_LOG_CHUNKS_MAX;
 }
 
-uint64_t gpu_program_ops_max(const struct air_chip *chip)
+static uint32_t own_ops(const struct air_chip *chip)
 {
     uint32_t count = 0; /* those of the buses' constraints come last */
     for (uint32_t left = chip->own_constraints; left > 0; count++)
         left -= chip->asserts.ops[count].code == AIR_ZERO;
-    return GROWTH_MAX * count + (2u << GPU_LOG_CHUNKS_MAX);
+    return count;
+}
+
+/* Enough for one chunk that computes nothing twice, and most programs need a quarter of it. */
+uint32_t gpu_program_bundles_max(const struct air_chip *chip)
+{
+    return own_ops(chip) + 2;
 }
 
 /* ---- reading the chip's program, in which places of the frame are used again and again */
@@ -138,7 +147,7 @@ static uint32_t computed(const struct compiler *c, uint32_t operand)
     return is_value(operand) ? VALUE | (c->values[operand - VALUE].at - 1) : operand;
 }
 
-static bool append(struct compiler *c, struct gpu_op op)
+static bool append(struct compiler *c, struct gpu_listed op)
 {
     if (c->op_count == c->op_end)
         return false;
@@ -160,7 +169,8 @@ static bool compute(struct compiler *c, uint32_t operand)
             c->stack[depth++] = (cost_a == cost_b ? v->a < v->b : cost_a > cost_b) ? v->a : v->b;
         } else if (lacks_a || lacks_b) {
             c->stack[depth++] = lacks_a ? v->a : v->b;
-        } else if (append(c, (struct gpu_op){v->code, 0, computed(c, v->a), computed(c, v->b)})) {
+        } else if (append(c,
+                          (struct gpu_listed){v->code, 0, computed(c, v->a), computed(c, v->b)})) {
             v->at = c->op_count;
             depth--;
         } else {
@@ -176,12 +186,12 @@ struct slots {
 };
 
 /* The chunk is walked backwards, so the first use that is seen is a value's last. */
-static uint32_t slot_of(const struct compiler *c, struct slots *slots, const struct gpu_op *user,
-                        uint32_t operand)
+static uint32_t slot_of(const struct compiler *c, struct slots *slots,
+                        const struct gpu_listed *user, uint32_t operand, uint32_t other)
 {
     if (!is_value(operand))
         return operand;
-    if (&c->ops[operand - VALUE] == user - 1)
+    if (&c->ops[operand - VALUE] == user - 1 && other != GPU_PREVIOUS)
         return GPU_PREVIOUS;
     uint32_t *to = &c->ops[operand - VALUE].to;
     if (*to == 0)
@@ -192,12 +202,12 @@ static uint32_t slot_of(const struct compiler *c, struct slots *slots, const str
 /* Returns how many slots the chunk needs. */
 static uint32_t give_slots(const struct compiler *c)
 {
-    struct slots slots = {.unused = c->stack, .count = AIR_SELECTOR_COUNT};
-    for (struct gpu_op *op = c->ops + c->op_count; op-- > c->ops + c->chunk;) {
+    struct slots slots = {.unused = c->stack, .count = AIR_SELECTOR_COUNT + GPU_CACHE_SLOTS};
+    for (struct gpu_listed *op = c->ops + c->op_count; op-- > c->ops + c->chunk;) {
         if (op->to != 0)
             slots.unused[slots.unused_count++] = op->to;
-        op->a = slot_of(c, &slots, op, op->a);
-        op->b = slot_of(c, &slots, op, op->b);
+        op->a = slot_of(c, &slots, op, op->a, 0);
+        op->b = slot_of(c, &slots, op, op->b, op->a);
     }
     return slots.count;
 }
@@ -206,49 +216,54 @@ static uint32_t give_slots(const struct compiler *c)
 
 /* Cuts the constraints into chunks of like cost.  Returns the most slots that one needs, or 0 when
  * they have too many operations. */
-static uint32_t cut(struct compiler *c, uint32_t log_chunks)
+static uint32_t cut(struct compiler *c, struct gpu_chunks *out, uint32_t log_chunks)
 {
-    const uint32_t end = c->chip->own_constraints, headers = c->op_count;
+    const uint32_t end = c->chip->own_constraints;
     uint32_t item = 0, most = 0;
 
     for (uint32_t i = 0; i < c->value_count; i++)
         c->values[i].at = 0;
-    c->op_count += 1u << log_chunks;
+    c->op_count = 0;
+    out->bundles[0] = c->first_bundle;
     for (uint32_t k = 0; k < 1u << log_chunks; k++) {
         c->chunk = c->op_count;
-        c->ops[headers + k] = (struct gpu_op){.to = c->chunk - headers, .a = item};
+        out->constraints[k] = item;
         for (; item < end && c->costs[item] < (k + 1) * c->costs[end] >> log_chunks; item++) {
             if (!compute(c, c->yields[item]) ||
-                !append(c, (struct gpu_op){GPU_OP_YIELD, 0, computed(c, c->yields[item]), 0}))
+                !append(c, (struct gpu_listed){GPU_OP_END, 0, computed(c, c->yields[item]), 0}))
                 return 0;
         }
-        if (!append(c, (struct gpu_op){.code = GPU_OP_END}))
-            return 0;
-        const uint32_t slots = give_slots(c);
+        const uint32_t slots = give_slots(c), first = out->bundles[k];
+        if (slots >= GPU_NO_SLOT) /* far too many for any block */
+            return slots;
         most = slots > most ? slots : most;
+        out->bundles[k + 1] = first + gpu_bundles_make(c->bundles + first, c->bundle_end - first,
+                                                       c->ops + c->chunk, c->op_count - c->chunk);
+        if (out->bundles[k + 1] == first)
+            return 0;
     }
     TD_ASSERT(item == end);
+    c->bundles[out->bundles[1u << log_chunks]] = (struct gpu_bundle){};
     return most;
 }
 
 static struct gpu_program compile(struct compiler *c, uint32_t log_rows)
 {
     const uint32_t cost = c->costs[c->chip->own_constraints];
-    struct gpu_program p = {c->op_count, gpu_log_chunks_max(log_rows), GPU_CONSTRAINTS_ROWS, 0,
-                            c->has_selectors};
+    struct gpu_program p = {.log_chunks = gpu_log_chunks_max(log_rows),
+                            .block_rows = GPU_CONSTRAINTS_ROWS,
+                            .has_selectors = c->has_selectors};
     uint32_t slots;
 
-    c->op_end = p.first_op + (uint32_t)gpu_program_ops_max(c->chip);
     c->saves_slots = c->chip->frame.size > c->chip->frame.work + SLOTS_FEW;
     while (p.log_chunks > 0 && cost >> p.log_chunks < CHUNK_COST_MIN)
         p.log_chunks--;
-    while ((slots = cut(c, p.log_chunks)) == 0) {
+    while ((slots = cut(c, &p.chunks, p.log_chunks)) == 0) {
         TD_ASSERT(p.log_chunks > 0 || c->saves_slots); /* or nothing is computed twice */
         if (p.log_chunks > 0)
             p.log_chunks--;
         else
             c->saves_slots = false;
-        c->op_count = p.first_op;
     }
     while (p.block_rows > BLOCK_ROWS_MIN && p.block_rows * slots > GPU_SHARED_WORDS_MAX)
         p.block_rows /= 2;
@@ -256,12 +271,13 @@ static struct gpu_program compile(struct compiler *c, uint32_t log_rows)
     return p;
 }
 
-bool gpu_program_compile(struct gpu_program *out, struct gpu_op *ops, uint32_t *op_count,
+bool gpu_program_compile(struct gpu_program *out, struct gpu_bundle *bundles, uint32_t *count,
                          const struct air_chip *chip, uint32_t log_rows,
                          const struct td_kb *publics, struct td_arena *scratch)
 {
     const struct td_arena_mark mark = td_arena_mark(scratch);
     const uint32_t all = chip->asserts.count, items = chip->own_constraints + 1u;
+    const uint32_t ops_max = GROWTH_MAX * own_ops(chip) + 1;
     struct compiler c = {.chip = chip,
                          .publics = publics,
                          .values = TD_ARENA_NEW(scratch, struct value, all),
@@ -269,14 +285,17 @@ bool gpu_program_compile(struct gpu_program *out, struct gpu_op *ops, uint32_t *
                          .yields = TD_ARENA_NEW(scratch, uint32_t, items),
                          .costs = TD_ARENA_NEW(scratch, uint32_t, items),
                          .stack = TD_ARENA_NEW(scratch, uint32_t, all),
-                         .ops = ops,
-                         .op_count = *op_count};
+                         .ops = TD_ARENA_NEW(scratch, struct gpu_listed, ops_max),
+                         .op_end = ops_max,
+                         .bundles = bundles,
+                         .first_bundle = *count,
+                         .bundle_end = *count + gpu_program_bundles_max(chip) - 1};
     const bool has_room = c.values != NULL && c.held != NULL && c.yields != NULL &&
-                          c.costs != NULL && c.stack != NULL;
+                          c.costs != NULL && c.stack != NULL && c.ops != NULL;
     if (has_room) {
         read_chip(&c);
         *out = compile(&c, log_rows);
-        *op_count = c.op_count;
+        *count = out->chunks.bundles[1u << out->log_chunks] + 1;
     }
     td_arena_rewind(scratch, mark);
     return has_room;

@@ -12,7 +12,7 @@
 #include "prover/cuda/kernels.h"
 
 struct gpu_program {
-    uint32_t first_op; /* among all programs of the proof */
+    struct gpu_chunks chunks; /* its bundles are counted among those of the whole proof */
     uint32_t log_chunks;
     uint32_t block_rows, shared_words; /* of a block; the latter may be more than it can have */
     bool has_selectors;
@@ -21,16 +21,15 @@ struct gpu_program {
 /* Returns log2 of the most chunks that a table of this height gets. */
 uint32_t gpu_log_chunks_max(uint32_t log_rows);
 
-/* Returns the most operations that the program of a chip has. */
-uint64_t gpu_program_ops_max(const struct air_chip *chip);
+/* Returns the most bundles that the program of a chip has. */
+uint32_t gpu_program_bundles_max(const struct air_chip *chip);
 
 /* Returns what an input of the chip's frame is as an operand. */
 uint32_t gpu_operand_of(const struct air_chip *chip, const struct td_kb *publics, uint32_t place);
 
-/* Appends the chip's program to `ops`, which has *op_count operations and room for
- * gpu_program_ops_max more.  Returns false when `scratch`, which is left as it was, is too small.
- */
-TD_MUST_CHECK bool gpu_program_compile(struct gpu_program *out, struct gpu_op *ops,
-                                       uint32_t *op_count, const struct air_chip *chip,
+/* Appends the chip's program to `bundles`, which has *count and room for gpu_program_bundles_max
+ * more.  Returns false when `scratch`, which is left as it was, is too small. */
+TD_MUST_CHECK bool gpu_program_compile(struct gpu_program *out, struct gpu_bundle *bundles,
+                                       uint32_t *count, const struct air_chip *chip,
                                        uint32_t log_rows, const struct td_kb *publics,
                                        struct td_arena *scratch);

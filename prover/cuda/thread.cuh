@@ -116,6 +116,36 @@ GPU_FN int32_t gpu_mad_high_signed(int32_t a, int32_t b, int64_t c)
     return high;
 }
 
+/* These two work in place, where the same in C has each half copied before and after. */
+GPU_FN uint64_t gpu_mad(uint32_t a, uint32_t b, uint64_t c)
+{
+    asm("{.reg .u32 l, h; mov.b64 {l, h}, %0; mad.lo.cc.u32 l, %1, %2, l; madc.hi.u32 h, %1, %2, "
+        "h; "
+        "mov.b64 %0, {l, h};}"
+        : "+l"(c)
+        : "r"(a), "r"(b));
+    return c;
+}
+
+/* Takes `by` from the upper word, if that is as large. */
+GPU_FN uint64_t gpu_drop_high(uint64_t x, uint32_t by)
+{
+    asm("{.reg .u32 l, h, d; mov.b64 {l, h}, %0; sub.u32 d, h, %1; min.u32 h, h, d; "
+        "mov.b64 %0, {l, h};}"
+        : "+l"(x)
+        : "r"(by));
+    return x;
+}
+
+GPU_OPAQUE uint32_t GPU_ALL_BITS = UINT32_MAX;
+
+/* Keeps an address in shared memory in a register.  From sm_90 on, ptxas would compute it again for
+ * each access, from a special register that is slow to read. */
+GPU_FN void *gpu_keep_shared(void *at)
+{
+    return __cvta_shared_to_generic((uint32_t)__cvta_generic_to_shared(at) & GPU_ALL_BITS);
+}
+
 /* In C, nvcc multiplies without signs and corrects the result. */
 GPU_FN int64_t gpu_mul_wide_signed(int32_t a, int32_t b)
 {
@@ -140,6 +170,21 @@ GPU_FN uint32_t gpu_mad_high(uint32_t a, uint32_t b, uint64_t c)
 GPU_FN int32_t gpu_mad_high_signed(int32_t a, int32_t b, int64_t c)
 {
     return (int32_t)(((int64_t)a * b + c) >> 32);
+}
+
+GPU_FN uint64_t gpu_mad(uint32_t a, uint32_t b, uint64_t c)
+{
+    return (uint64_t)a * b + c;
+}
+
+GPU_FN uint64_t gpu_drop_high(uint64_t x, uint32_t by)
+{
+    return x >> 32 < by ? x : x - ((uint64_t)by << 32);
+}
+
+GPU_FN void *gpu_keep_shared(void *at)
+{
+    return at;
 }
 
 GPU_FN int64_t gpu_mul_wide_signed(int32_t a, int32_t b)
