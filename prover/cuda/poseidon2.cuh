@@ -30,10 +30,10 @@ GPU_FN void p2_external(uint32_t *s)
         uint32_t ab = kb_add_on_adder(a, b), cd = kb_add_on_adder(c, d);
         uint32_t all = kb_add(ab, cd);
         uint32_t all_b = kb_add_on_adder(all, b), all_d = kb_add_on_adder(all, d);
-        s[i] = kb_add_on_adder(all_b, ab);
-        s[i + 1] = kb_add_on_adder(all_b, kb_add_on_adder(c, c));
-        s[i + 2] = kb_add_on_adder(all_d, cd);
-        s[i + 3] = kb_add_on_adder(all_d, kb_add_on_adder(a, a));
+        s[i] = kb_add(all_b, ab);
+        s[i + 1] = kb_add(all_b, kb_add(c, c));
+        s[i + 2] = kb_add(all_d, cd);
+        s[i + 3] = kb_add(all_d, kb_add(a, a));
     }
     GPU_UNROLLED
     for (uint32_t i = 0; i < 4; i++) {
