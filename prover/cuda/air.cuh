@@ -1,6 +1,6 @@
 /* A chip's own constraints: the twin of prover/air/rows_lanes.c.  program.c translates them from
- * the chip's description.  All threads are at the same operation, so no warp diverges.  A thread
- * has four rows, since decoding an operation costs more than doing it. */
+ * the chip's description, and bundles.c packs them.  All threads are at the same operation, so no
+ * warp diverges.  A thread has four rows, since decoding an operation costs more than doing it. */
 #pragma once
 
 #include "prover/cuda/ntt.cuh"

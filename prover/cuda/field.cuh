@@ -160,7 +160,7 @@ GPU_FN void ext_accumulate(struct ext_sum *sum, struct gpu_ext a, uint32_t by)
         sum->c[i] = kb_accumulate(sum->c[i], a.c[i], by);
 }
 
-/* The same for term i of a sum of elements, in which every other term is corrected, and the last.
+/* The same for term i of `count`, all products of elements.  It corrects every other, and the last.
  */
 GPU_FN void ext_accumulate_term(struct ext_sum *sum, struct gpu_ext a, uint32_t by, uint32_t i,
                                 uint32_t count)
