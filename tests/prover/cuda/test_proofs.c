@@ -126,6 +126,44 @@ static void expect_random(const struct prv_machine *machine, struct prv_set set,
     td_mem_arena_free(&arena);
 }
 
+/* Each operation on each two kinds of operand, and each kind as a constraint by itself.  There are
+ * more columns than the interpreter's cache has. */
+static void describe_operands(struct air *air)
+{
+    enum { COLUMNS = 20, KINDS = 7 };
+    struct air_x (*const operations[])(struct air_x, struct air_x) = {x_add, x_sub, x_mul};
+    const struct air_x fixed = air_fixed(air, "f");
+    struct air_x columns[COLUMNS];
+    for (uint32_t i = 0; i < COLUMNS; i++)
+        columns[i] = air_main(air, "c");
+    for (uint32_t i = 0; i < 4 * KINDS * KINDS; i++) {
+        const struct air_x column = columns[7 * i % COLUMNS], other = columns[3 * i % COLUMNS];
+        const struct air_x kinds[KINDS] = {column,
+                                           air_next(other),
+                                           fixed,
+                                           air_last(air),
+                                           air_public(air, i % 2),
+                                           air_constant(air, i + 2),
+                                           x_sub(x_plus(other, i), column)};
+        const struct air_x a = kinds[i / 4 % KINDS], b = kinds[i / 4 / KINDS];
+        air_zero("operands", i % 4 < 3 ? operations[i % 4](a, b) : a);
+    }
+}
+
+Test(gpu_proofs, operands_of_every_kind)
+{
+    struct td_arena scratch, arena;
+    struct air_chip chip;
+    const struct prv_machine machine = {
+        .name = "operands", .chips = &chip, .chip_count = 1, .public_count = 2};
+    cr_assert_eq(td_mem_arena_new(&scratch, AIR_BUILD_BYTES), TD_OK);
+    cr_assert_eq(td_mem_arena_new(&arena, MIB), TD_OK);
+    air_build(&chip, "operands", describe_operands, 1, &scratch, &arena);
+    expect_random(&machine, twins_set(PRV_SET_TEST), (const uint8_t[]){0});
+    td_mem_arena_free(&scratch);
+    td_mem_arena_free(&arena);
+}
+
 static const struct prv_machine *circuit_machine(void)
 {
     static struct circuit_machine circuit;
