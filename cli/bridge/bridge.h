@@ -40,11 +40,12 @@ struct node_bridge_options {
     const char *token, *to, *value, *data, *gas_limit, *max_fee;
     const char *chain, *message, *valid_for, *destination_rpc;
     const char *filler, *fee;
-    bool force, fast, trust_recipient, trust_token;
+    bool force, fast, trust_token;
     bool token_is_mirror; /* never typed: node_bridge_run sets it, and `token` to the mirror */
 };
 
-/* Fails if ether that any session pays to `to` on L1 would be lost. */
+/* Fails if ether that any session pays to `to` on L1 would be lost.  Without a node of L2,
+ * a contract that exists only there passes. */
 bool bridge_check_recipient_on_l1(struct l1_session *s, const struct td_addr *to);
 
 /* `cli` is loaded.  Returns an exit code (common/exit_codes.h), whose reason is on `err`. */

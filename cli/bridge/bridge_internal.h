@@ -149,9 +149,9 @@ bool bridge_check_recipient_there(struct l1_session *s, const struct td_addr *ch
  * stands for ether. */
 bool bridge_check_asset(struct l1_session *s, const struct td_addr *token,
                         const struct td_addr *to);
-/* Unless --trust-recipient is given, ends the command if `to` is a contract at `source` and none
- * `there`; either may be NULL for lack of a node.  With `ether`, also if it is a contract there
- * that refuses so much from the bridge. */
+/* Unless --trust-recipient is given, ends the command if `to` is a contract at `source` or on L1,
+ * and none `there`; either may be NULL for lack of a node.  With `ether`, also if it is a contract
+ * there that refuses so much from the bridge. */
 bool bridge_check_contract(struct l1_session *s, struct l1_rpc *source, struct l1_rpc *there,
                            const struct td_addr *to, const struct td_wei *ether);
 /* s->l2 if it answers now, else NULL. */

@@ -256,12 +256,15 @@ static bool paid_by_another(struct l1_session *s, struct claim *c)
     bool confirmed;
     if (!is_spent(s, node_l1_final(&s->cli->config), c->batch, c->index, &confirmed))
         return false;
+    (void)json_object_del(c->report, "to"); /* the other claim may have been redirected */
     if (!confirmed) {
         snprintf(c->awaited, sizeof c->awaited, "L1 to confirm an earlier claim of it");
         return true;
     }
     bridge_put_outcome(c->report, c->is_sure, "already claimed");
     bridge_say_outcome(s, c->is_sure, "it has been paid already");
+    if (c->redirects)
+        node_cli_warn(s->cli, s->err, "it was claimed earlier, so --to changes nothing");
     return true;
 }
 
@@ -425,7 +428,8 @@ static bool collect(struct l1_session *s, const char *params, const struct bridg
     if (json_array_append_new(json_object_get(s->result, "claims"), c.report) != 0)
         return session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
     session_put_text(c.report, "status", "unclaimed");
-    if (!session_address_option(s, "--to", bridge_options(s)->to, &c.to))
+    if (!session_address_option(s, "--to", bridge_options(s)->to, &c.to) ||
+        (c.redirects && !bridge_check_contract(s, s->l2, s->l1, &c.to, nullptr)))
         return false;
     for (bool first = true; fetch(s, &c, params, first); first = false) {
         bool filled = false;

@@ -74,7 +74,7 @@ static const char DELIVER_USAGE[] =
     "that a relayer has done are skipped; the sender pays for the others.\n\n"
     "  --destination-rpc URL  a node of the transfer's destination; --rpc is one of its source\n"
     "  --to ADDR        redirect the return; only the account to which it returns may\n"
-    "  --no-wait        do what is possible now; run it again to continue\n"
+    "  --no-wait        do what is possible now; run it again to continue\n" TRUST
     "  --sender, --l1, --rpc, --contract, --trust-nodes, --max-fee  as for `tandem bridge`";
 
 static const char LOCKBOX_USAGE[] =
@@ -92,7 +92,7 @@ static const char LOCKBOX_USAGE[] =
 static const char FORCE_USAGE[] =
     "usage: tandem force SIGNED_TRANSACTION | --to ADDR [--value AMOUNT] [--data HEX]\n\n"
     "Sends an L2 transaction through L1's inbox, which the validators cannot leave out.  With "
-    "--to\nit is a call from the sender's account on L2.\n\n" COMMON;
+    "--to\nit is a call from the sender's account on L2.\n\n" TRUST COMMON;
 
 static const char VOLITION_USAGE[] =
     "usage: tandem volition in AMOUNT | out AMOUNT\n\n"
@@ -116,18 +116,20 @@ static const struct {
                               "--token --gas-limit --max-fee --force --fast --filler --fee --again "
                               "--trust-recipient",
                               1},
-    [NODE_BRIDGE_CLAIM] = {"bridge claim", USAGE, "--token", 0},
-    [NODE_BRIDGE_REFUND] = {"bridge refund", USAGE, "", 1},
+    [NODE_BRIDGE_CLAIM] = {"bridge claim", USAGE, "--token --trust-recipient", 0},
+    [NODE_BRIDGE_REFUND] = {"bridge refund", USAGE, "--trust-recipient", 1},
     [NODE_BRIDGE_TRANSFER] = {"bridge transfer", TRANSFER_USAGE,
                               "--token --chain --message --valid-for --destination-rpc --fast "
                               "--filler --fee --max-fee --again --trust-recipient",
                               1},
-    [NODE_BRIDGE_DELIVER] = {"bridge deliver", DELIVER_USAGE, "--max-fee --destination-rpc", 1},
+    [NODE_BRIDGE_DELIVER] = {"bridge deliver", DELIVER_USAGE,
+                             "--max-fee --destination-rpc --trust-recipient", 1},
     [NODE_BRIDGE_EXPORT] = {"bridge export", LOCKBOX_USAGE, "--token --max-fee", 0},
     [NODE_BRIDGE_WRAP] = {"bridge wrap", LOCKBOX_USAGE, "--token --max-fee --again --trust-token",
                           1},
     [NODE_BRIDGE_UNWRAP] = {"bridge unwrap", LOCKBOX_USAGE, "--token --max-fee --again", 1},
-    [NODE_BRIDGE_FORCE] = {"force", FORCE_USAGE, "--value --data --gas-limit --max-fee --again", 0},
+    [NODE_BRIDGE_FORCE] = {"force", FORCE_USAGE,
+                           "--value --data --gas-limit --max-fee --again --trust-recipient", 0},
     [NODE_VOLITION_IN] = {"volition in", VOLITION_USAGE, "--token --max-fee --again --trust-token",
                           1},
     [NODE_VOLITION_OUT] = {"volition out", VOLITION_USAGE, "--token --max-fee --again", 1},
@@ -157,7 +159,7 @@ static int dispatch(enum node_bridge_command command, FILE *out, FILE *err, int 
                                     {"--fast", &o.fast, NULL},
                                     {"--filler", NULL, &o.filler},
                                     {"--fee", NULL, &o.fee},
-                                    {"--trust-recipient", &o.trust_recipient, NULL},
+                                    {"--trust-recipient", &o.session.trust_recipient, NULL},
                                     {"--trust-token", &o.trust_token, NULL},
                                     {"--again", NULL, &o.session.again}};
     struct node_cli_spec spec = {.command = COMMANDS[command].name,

@@ -59,7 +59,8 @@ static bool read_crossing(struct l1_session *s, const struct route *r, struct cr
 /* ---- one step */
 
 /* --to must never end in a payment to another address. */
-static bool may_redirect(struct l1_session *s, const struct crossing *c, bool late)
+static bool may_redirect(struct l1_session *s, const struct route *r, const struct crossing *c,
+                         bool late)
 {
     const struct node_transfer *t = &c->sent.terms;
     const struct td_addr *owner = t->deadline == 0 ? &t->recipient : &t->sender;
@@ -69,12 +70,15 @@ static bool may_redirect(struct l1_session *s, const struct crossing *c, bool la
         return session_fail(s, NODE_EXIT_CHECK_FAILED,
                             "--to redirects only a return, and this transfer's deadline has not "
                             "passed\nLeave out --to, or wait for the deadline");
-    return td_addr_eq(owner, &s->account) ||
-           session_fail(
-               s, NODE_EXIT_CHECK_FAILED,
-               "only %s, to which it returns, can redirect it\nGive its key as --sender; a "
-               "contract must call `deliverTo` itself",
-               address);
+    if (!td_addr_eq(owner, &s->account))
+        return session_fail(
+            s, NODE_EXIT_CHECK_FAILED,
+            "only %s, to which it returns, can redirect it\nGive its key as --sender; a "
+            "contract must call `deliverTo` itself",
+            address);
+    /* A late transfer has yet to turn round. */
+    return late ? bridge_check_contract(s, r->destination.rpc, r->source.rpc, r->redirect, nullptr)
+                : bridge_check_contract(s, r->source.rpc, r->destination.rpc, r->redirect, nullptr);
 }
 
 static bool choose(struct l1_session *s, const struct route *r, const struct crossing *c,
@@ -105,7 +109,7 @@ static bool choose(struct l1_session *s, const struct route *r, const struct cro
         *out = late ? SEND_BACK : DELIVER;
     else
         *out = session_is(c->answer, "stage", "finalized") ? RELAY : AWAIT_FINALITY;
-    return r->redirect == NULL || may_redirect(s, c, late);
+    return r->redirect == NULL || may_redirect(s, r, c, late);
 }
 
 static bool relay_fee(struct l1_session *s, struct td_wei *out)

@@ -157,7 +157,8 @@ bool bridge_check_recipient(struct l1_session *s, enum bridge_recipient kind)
 
 bool bridge_check_recipient_on_l1(struct l1_session *s, const struct td_addr *to)
 {
-    return check_to(s, BRIDGE_ON_L1, &s->chain, NULL, &(struct td_addr){{0}}, to);
+    return check_to(s, BRIDGE_ON_L1, &s->chain, NULL, &(struct td_addr){{0}}, to) &&
+           bridge_check_contract(s, bridge_node_if_any(s), s->l1, to, nullptr);
 }
 
 bool bridge_check_recipient_there(struct l1_session *s, const struct td_addr *chain,
@@ -192,9 +193,10 @@ bool bridge_check_contract(struct l1_session *s, struct l1_rpc *source, struct l
 {
     char why[SESSION_LINE_BYTES] = "", shown[TD_ADDR_TEXT_BYTES];
     bool is_here, is_there;
-    if (bridge_options(s)->trust_recipient || td_addr_eq(to, &s->account))
+    if (s->o->trust_recipient || td_addr_eq(to, &s->account))
         return s->code == NODE_EXIT_OK;
     if (s->code != NODE_EXIT_OK || !is_contract(s, source, to, &is_here) ||
+        (!is_here && source != s->l1 && there != s->l1 && !is_contract(s, s->l1, to, &is_here)) ||
         !is_contract(s, is_here || ether != NULL ? there : NULL, to, &is_there))
         return false;
     if (ether != NULL && is_there &&
@@ -212,7 +214,7 @@ bool bridge_check_contract(struct l1_session *s, struct l1_rpc *source, struct l
             "redirect the withdrawal, add --trust-recipient",
             shown);
     return session_fail(s, NODE_EXIT_CHECK_FAILED,
-                        "it would be lost: %s is a contract where the money leaves, and %s\nIf its "
+                        "it would be lost: %s is a contract on another chain, and %s\nIf its "
                         "owner has that address there too, add --trust-recipient",
                         shown,
                         there != NULL ? "has no code where it arrives"

@@ -65,6 +65,7 @@ static const char REWARDS[] =
     "  fund   give ether, for good, to refund the commits that the chain's fees do not cover\n\n"
     "  --again HASH     fund once more, after an earlier run has named HASH\n"
     "  --to ADDR        the recipient; else the sender\n"
+    "  --trust-recipient  pay a contract of L2 that is missing on L1\n"
     "  --proofs N       distribute at most so many proofs, each in a transaction (32)\n" COMMON;
 
 /* Flags beyond the first COMMON_FLAGS are named in `flags`. */
@@ -89,7 +90,8 @@ static const struct {
     [NODE_GOV_CANCEL] = {"gov cancel", GOV, "--print" COLD, 1, 1},
     [NODE_GOV_GATEKEEPER] = {"gov gatekeeper", GOV, COLD, 1, 3},
     [NODE_GOV_REWARDS_SHOW] = {"rewards show", REWARDS, "", 0, 1},
-    [NODE_GOV_REWARDS_CLAIM] = {"rewards claim", REWARDS, "--to --proofs" COLD, 0, 0},
+    [NODE_GOV_REWARDS_CLAIM] = {"rewards claim", REWARDS, "--to --trust-recipient --proofs" COLD, 0,
+                                0},
     [NODE_GOV_REWARDS_FUND] = {"rewards fund", REWARDS, "--again" COLD, 1, 1},
 };
 
@@ -109,6 +111,7 @@ static int dispatch(enum node_gov_command command, FILE *out, FILE *err, int arg
                                     {"--print", &o.print, NULL},
                                     {"--value", NULL, &o.value},
                                     {"--to", NULL, &o.to},
+                                    {"--trust-recipient", &s->trust_recipient, NULL},
                                     {"--proofs", NULL, &o.proofs},
                                     {"--verifier", NULL, &o.verifier},
                                     {"--admission", NULL, &o.admission},

@@ -112,6 +112,12 @@ static int plan_in_factory(struct deploying *d)
         return err != TD_E_IO ? fail(d, NODE_EXIT_CONFIG, "%s", text)
                               : fail(d, NODE_EXIT_UNAVAILABLE, "L1 does not answer: %s",
                                      l1_rpc_why(d->c->rpc));
+    if (d->in.deposits.made > 0)
+        fprintf(l1_progress_stream(d->c),
+                "--deposit pays nothing to %" PRIu32 " of the accounts of --for, since %s\n",
+                d->in.deposits.made,
+                d->c->genesis.development ? "this development chain has had deposits already"
+                                          : "an earlier run has paid them");
     if (d->in.factory_lacks_capacity && d->in.choices.capacity != 0)
         say(d, "this factory is of release 0.2, so only the timelock can declare the capacity");
     const int code =

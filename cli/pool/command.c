@@ -19,6 +19,7 @@ static const char USAGE[] =
     "  end         for the operator: unstake everything, for everybody\n\n"
     "  --account ADDR   show: also this account's part\n"
     "  --to ADDR        claim: the recipient; else the sender\n"
+    "  --trust-recipient  claim: pay a contract of L2 that is missing on L1\n"
     "  --all            claim: also the steps that are not worth their gas to the sender\n"
     "  --again HASH     deposit, redeem: once more, after an earlier run has named HASH\n"
     "  --sender FILE    keystore or hex key of the account; else [l1] keystore\n"
@@ -40,7 +41,7 @@ static const struct {
     {"pool show", "--account", pool_show, 0, 1},
     {"pool deposit", SENDS " --again", pool_deposit, 2, 2},
     {"pool redeem", SENDS " --again", pool_redeem, 2, 2},
-    {"pool claim", SENDS " --to --all", pool_claim, 1, 1},
+    {"pool claim", SENDS " --to --all --trust-recipient", pool_claim, 1, 1},
     {"pool commission", SENDS, pool_set_commission, 2, 2},
     {"pool end", SENDS, pool_end, 1, 1},
 };
@@ -59,6 +60,7 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
                                     {"--again", NULL, &s->again},
                                     {"--account", NULL, &o.account},
                                     {"--to", NULL, &o.to},
+                                    {"--trust-recipient", &s->trust_recipient, NULL},
                                     {"--all", &o.all, NULL}};
     struct node_cli_spec spec = {
         COMMANDS[which].name,      USAGE, flags, COMMON_FLAGS, COMMANDS[which].words_min,

@@ -21,7 +21,7 @@
 /* As typed; NULL where left out.  A command may make this the first member of its own options. */
 struct session_options {
     const char *l1, *rpc, *contract, *sender, *again;
-    bool no_wait, trust_nodes;
+    bool no_wait, trust_nodes, trust_recipient;
     bool pays; /* never typed: a repeat would pay once more, so the command has --again */
     struct l1_unsigned cold; /* as the flags fill it */
 };

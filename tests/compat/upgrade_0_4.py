@@ -87,7 +87,9 @@ class Walk(Rehearsal):
         deposit(self.user, "1ether")
         raw = cast("mktx", "--private-key", signer.key, "--rpc-url", net.l2, PAYEE, "--value", 9)
         self.user.run("force", raw)
-        expect(self.user.run("force", raw, code=1)["status"], "skipped", "the same transaction again")
+        early = cast("mktx", "--private-key", signer.key, "--rpc-url", net.l2, PAYEE, "--nonce", 99,
+                     "--gas-limit", 21000)
+        expect(self.user.run("force", early, code=1)["status"], "skipped", "a transaction whose nonce is ahead")
         self.withdrawal = withdraw(self.user, "1ether", "--to", FRIEND)
         passed("the chain has raised again, and has a deposit, a forced and a skipped entry")
 

@@ -346,7 +346,9 @@ class Case(unittest.TestCase):
                                                      "--for", f"0x{1:040x}", code=64))
         self.assertEqual(self.l1("eth_getTransactionCount", CREATOR, "latest"), "0x1")
         self.create_after_a_revert(*chain, "--deposit", "3ether", "--for", f"{STRANGER},{DEPLOYER}")
-        self.tandem("chain", "create", *chain, "--deposit", "3ether", "--for", f"{STRANGER},{DEPLOYER}")
+        for accounts in f"{STRANGER},{DEPLOYER}", CREATOR:
+            said = self.tandem("chain", "create", *chain, "--deposit", "3ether", "--for", accounts)
+            self.assertIn("--deposit pays nothing", said)
         self.assertEqual(self.read(first["bridge"], "balance(uint64,address)", 77, 0), 6 * ETHER)
         self.check_refused_draft("AlreadyEnrolled", *factory, "--chain-id", 77)
         self.assertIn("is a rollup", self.tandem("chain", "create", *chain, "--data", "validium", "--committee",

@@ -74,6 +74,24 @@ class Bridge(unittest.TestCase):
         self.assertEqual(net.l1.balance(to), 2 * ETHER)
         self.assertEqual(user.run("bridge", "claim", tx)["claims"][0]["status"], "already claimed")
 
+    def test_a_contract_of_one_layer_is_paid_on_the_other_only_on_the_senders_word(self):
+        net, user = self.net, self.net.accounts[7]
+        on_l2, on_l1 = user.create(net.l2, "0x60016000f3"), stranger(0xa9)
+        net.l1.set_code(on_l1, "0x00")
+        tx = withdraw(user, "1gwei")
+        finalize(net, net.height())
+        for words in (("bridge", "claim", tx, "--to", on_l2), ("rewards", "claim", "--to", on_l2),
+                      ("force", "--value", "1gwei", "--to", on_l1)):
+            with self.subTest(words):
+                self.assertIn("has no code where it arrives", user.run(*words, code=1)["error"])
+                user.run(*words, "--trust-recipient")
+        self.assertEqual((net.l1.balance(on_l2), net.l2.balance(on_l1)), (10**9, 10**9))
+        for redirect in (), ("--to", stranger(0xaa)):  # neither it nor the user has been paid
+            late = user.start("bridge", "claim", tx, *redirect)
+            said, = late.result()["claims"]
+            self.assertEqual((said["status"], said.get("to")), ("already claimed", None))
+            self.assertEqual("--to changes nothing" in late.text(), bool(redirect))
+
     def test_an_interrupted_token_deposit_happens_once_and_goes_back_by_force(self):
         net, user = self.net, self.net.accounts[3]
         before = net.l1.balance(user.address, token=net.token)
@@ -129,9 +147,10 @@ class Bridge(unittest.TestCase):
         receipt = json.loads(cast("receipt", cast("keccak", raw), "--rpc-url", net.l2, "--json"))
         self.assertEqual((receipt["status"], receipt["transactionHash"]), ("0x1", done["l2Transaction"]))
         self.assertEqual((done["entryHash"], done["signedHash"]), (receipt["transactionHash"], cast("keccak", raw)))
-        again = payer.start("force", raw)
+        self.assertIn("nothing is sent", payer.run("force", raw, code=1)["error"])
+        early = payer.start("force", Key(signer.key).signed(unsigned(9, stranger(0xa4), 9)))
         payer.run("bridge", "claim", cast("keccak", raw), code=1)
-        self.assertEqual(again.result(1)["status"], "skipped")
+        self.assertEqual(early.result(1)["status"], "skipped")
         signer.run("force", "--to", stranger(0xa4), "--value", "1gwei")
         self.assertEqual(net.l2.balance(stranger(0xa4)), 10**9 + 9)
         self.assertIn("nothing to refund", payer.run("bridge", "refund", str(done["request"]), code=1)["error"])

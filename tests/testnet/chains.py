@@ -199,6 +199,10 @@ class Transfers(unittest.TestCase):
         now = a.l1.time()
         until("the deadline passes", lambda: b.l2.time() > now)
         self.assertIn("can redirect it", self.deliver(payer, late, "--to", heir, code=1)["error"])
+        on_b_only, on_l1_only = payer.create(b.l2, "0x60016000f3"), "0x" + "c1" * 20
+        a.l1.set_code(on_l1_only, "0x00")
+        for contract in on_b_only, on_l1_only:
+            self.assertIn("no code where it arrives", self.deliver(owner, late, "--to", contract, code=1)["error"])
         self.assertEqual(self.deliver(payer, late, "--no-wait")["status"], "waiting")
         self.assertEqual(returning.result(1)["status"], "returned")
         finalize(b, end_epoch(b))

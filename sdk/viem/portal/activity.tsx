@@ -1,5 +1,6 @@
 import {
   NotInBlockError,
+  RiskError,
   type Timeline,
   type TokenMetadata,
   followTransaction,
@@ -12,7 +13,7 @@ import { getAddress, isAddressEqual, isHash, zeroAddress } from "viem";
 import { getBlock, getTransactionReceipt } from "viem/actions";
 import { type History, type Item, keyOf } from "./history.js";
 import { once, useLoaded, useTask } from "./hooks.js";
-import { AddressOn, Button, Explored, Facts, Field, Notice, Outcome, userOf } from "./parts.js";
+import { AddressOn, Button, Consent, Explored, Facts, Field, Notice, Outcome, userOf } from "./parts.js";
 import { type View, viewOf } from "./progress.js";
 import type { Session } from "./settings.js";
 import { Steps, When } from "./steps.js";
@@ -75,7 +76,9 @@ function Row({ session, history, standstill, item }: Props & { item: Item }): JS
   const { client, others, site } = session,
     l1 = site.chain.sourceId,
     task = useTask(),
-    [redirect, setRedirect] = useState("");
+    [redirect, setRedirect] = useState(""),
+    [doubt, setDoubt] = useState<{ payee: string; unless: string; isTrusted: boolean }>(),
+    doubted = doubt?.payee === redirect ? doubt : undefined;
   const {
     value: view,
     error,
@@ -111,7 +114,11 @@ function Row({ session, history, standstill, item }: Props & { item: Item }): JS
     if (!action) return "";
     const redirectTo = redirect.trim() ? readAddress(redirect, "recipient") : undefined,
       what = view && token ? amountText(view, token) : "it";
-    await action.run({ onStep: task.onStep, redirectTo });
+    const options = { onStep: task.onStep, redirectTo, trustRecipient: doubted?.isTrusted };
+    await action.run(options).catch((error: unknown) => {
+      if (error instanceof RiskError) setDoubt({ payee: redirect, unless: error.unless, isTrusted: false });
+      throw error;
+    });
     return `You have ${action.done} ${what}${redirectTo ? ` to ${short(redirectTo)}` : ""}.`;
   }
   return (
@@ -134,6 +141,14 @@ function Row({ session, history, standstill, item }: Props & { item: Item }): JS
         )}
       </div>
       <Notice text={view && (error ?? view.blocked ?? heldUp)} />
+      {action && doubted && (
+        <Consent
+          id={`trusted-${keyOf(item)}`}
+          accepted={doubted.isTrusted}
+          set={(isTrusted) => setDoubt({ ...doubted, isTrusted })}
+          text={`Pay this contract all the same: I know that ${doubted.unless}.`}
+        />
+      )}
       {action && (
         <Button class="primary" task={task} work={act}>
           {action.label}

@@ -32,12 +32,14 @@ import {
   sendWithAllowance,
 } from "./tokens.js";
 import { twinOf } from "./twins.js";
+import type { Routed } from "./unreported.js";
 import { afterOwnWrites, inTurn, recall, remember } from "./writes.js";
 
 export type FeeOptions = SendOptions;
 /** `gas` is the limit on L2. With it, no node of L2 tries the call, and fewer losses are known. */
 export type RequestOptions = FeeOptions & { gas?: bigint };
 export type DepositParameters = Asset & RequestOptions & RecipientOptions & TokenOptions;
+type ForcedCall = Call & RequestOptions & RecipientOptions;
 
 export const Kind = { call: 0, signed: 1, spend: 2, refundable: 3 } as const;
 type Shape = { kind: number; gas: bigint; bytes: number; count?: bigint };
@@ -185,18 +187,19 @@ export async function deposit(client: BridgeClient, parameters: DepositParameter
 }
 
 /** Calls as the L1 client's account on L2, and takes `value` from its balance there. */
-export async function forceCall(client: BridgeClient, parameters: Call & RequestOptions): Promise<Hash> {
+export function forceCall(client: BridgeClient, parameters: ForcedCall): Promise<Hash> {
+  return forceAs(client, parameters, [client, "encrypted transaction", parameters]);
+}
+
+export async function forceAs(client: BridgeClient, parameters: ForcedCall, sameAs: Routed["sameAs"]): Promise<Hash> {
   if (await isContract(client.l1))
     throw new TandemError("Your account is a contract, whose calls would come from its alias on L2.");
   await checkCall(client, parameters);
-  const { to, value = 0n, data = "0x", gas = await l2Gas(client, parameters, false) } = parameters;
-  return submit(
-    client,
-    Kind.spend,
-    gas,
-    { to, data: encodePacked(["uint256", "bool", "bytes"], [value, false, data]) },
-    parameters,
-  );
+  const { to, value = 0n, data = "0x", gas = await l2Gas(client, parameters, false) } = parameters,
+    options = { ...parameters, sameAs };
+  if (value && parameters.gas === undefined) await checkExistsThere(client.l1, client, parameters);
+  const packed = encodePacked(["uint256", "bool", "bytes"], [value, false, data]);
+  return submit(client, Kind.spend, gas, { to, data: packed }, options);
 }
 
 /** Anybody's signed transaction, which keeps its hash and pays its own fee on L2. It needs no node of L2. */

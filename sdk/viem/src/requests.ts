@@ -17,6 +17,7 @@ import { getTransactionReceipt } from "viem/actions";
 import type { bridgeAbi } from "./abi.js";
 import { type BridgeClient, getContracts, isTrusted } from "./contracts.js";
 import { NotInBlockError, TandemError } from "./errors.js";
+import { checkExistsThere } from "./loss.js";
 import { type Progress, proofOf, secondsToFinality } from "./messages.js";
 import { rpc } from "./rpc.js";
 import { type WaitOptions, poll, sendFor } from "./send.js";
@@ -131,6 +132,7 @@ export async function refundDeposit(client: BridgeClient, parameters: RequestId 
   await checkNotToken(client, token, redirectTo);
   await checkNotTwin(client, token, redirectTo);
   if (redirectTo) await checkRecipientOnL1(client, redirectTo);
+  await checkExistsThere(client, client.l1, { ...parameters, to: redirectTo });
   const data = redirectTo
     ? encodeFunctionData({ ...bridge, functionName: "claimFailedTo", args: [proofOf(refund), entry, redirectTo] })
     : encodeFunctionData({ ...bridge, functionName: "claimFailed", args: [proofOf(refund), entry] });

@@ -96,7 +96,7 @@ export async function transferToChain(client: BridgeClient, parameters: Transfer
   await checkNotPool(client, to);
   await Promise.all([checkEscape(destination), checkRecipientOnL2(destination, to), checkNotToken(client, token, to)]);
   // With a message, a transfer to an address without code comes back.
-  if (message === "0x") await checkExistsThere(client, destination, parameters);
+  if (message === "0x") for (const other of [client, client.l1]) await checkExistsThere(other, destination, parameters);
   if (amount !== 0n || message === "0x") await checkAmount(client, { token: await l2TokenOf(client, token), amount });
   const completeOrder = fast && (await prepareOrder(client, destination, { token, amount, to, fast })),
     order = await completeOrder?.(),
@@ -263,6 +263,8 @@ export async function deliverTransfer(client: BridgeClient, parameters: Transfer
   await checkNotTwin(client, status.token, redirectTo ?? status.order?.payee ?? status.to);
   if (status.order) await getDeployed(client, "advance", destination);
   if (redirectTo) await Promise.all([checkRecipientOnL2(destination, redirectTo), checkNotPool(client, redirectTo)]);
+  for (const other of [client, client.l1])
+    await checkExistsThere(other, destination, { ...parameters, to: redirectTo });
   const data = redirectTo
     ? encodeFunctionData({ ...l2Bridge, functionName: "deliverTo", args: [proof, redirectTo] })
     : encodeFunctionData({ ...l2Bridge, functionName: "deliver", args: [proof] });

@@ -12,18 +12,23 @@ type Sent = { nonce?: number; isUnnamed?: true };
 export type Noting = { note?: (name: StepName, hash: Hash, sent: Sent) => void };
 
 /** Transactions without a sure outcome, each with the time until which a provider may not show it. */
-export const unreported = new Map<Hash, Sent & { payment: string; until: number }>();
+export const unreported = new Map<Hash, Sent & { payment: string; chain: number; step: StepName; until: number }>();
 
 /** Fees, deadlines and salts are left out, since a retry has new ones. */
 const TERMS = ["token", "amount", "to", "value", "data", "message", "serializedTransaction", "hash", "batch", "index"];
+type Terms = Record<string, unknown>;
 
-/** Tells payments apart that have one chain, step and parameters: the other chain that they concern, or a direction. */
-export type Routed = { route?: number | string };
+export type Routed = {
+  /** Tells payments apart that have one chain, step and parameters: the other chain they concern, or a direction. */
+  route?: number | string;
+  /** Of a forced payment: the action on L2 that makes the same one. */
+  sameAs?: [client: ChainClient, name: StepName, parameters: object];
+};
 
 /** `parameters` are the action's as its caller gave them, so that they are the same whichever way it takes. */
-function paymentOf(client: ChainClient, account: Address, name: StepName, parameters: Routed): string {
-  const { token = zeroAddress, to = account } = parameters as { token?: Address; to?: Address },
-    given = { ...parameters, token, to } as Record<string, unknown>;
+function paymentOf(account: Address, client: ChainClient, name: StepName, parameters: Routed): string {
+  const { token = zeroAddress, to = account, value = 0n, data = "0x", message = "0x" } = parameters as Terms,
+    given: Terms = { ...parameters, token, to, value, data, message };
   return [client.chain.id, parameters.route, account, name, ...TERMS.map((term) => given[term])].join().toLowerCase();
 }
 
@@ -45,12 +50,14 @@ export async function once<Options extends SendOptions & Routed>(
   options: Options,
   work: (options: Options & Noting) => Promise<Hash>,
 ): Promise<Hash> {
-  const payment = paymentOf(client, account, name, options);
+  const payment = paymentOf(account, ...(options.sameAs ?? [client, name, options])),
+    chain = client.chain.id;
   if (options.again) unreported.delete(options.again);
   const isUsed = async (nonce: number) => (await getTransactionCount(client, { address: account })) > nonce;
   // One that no node has stays listed. `work` must take its nonce, so that only one of the two can run.
   const earlier = [...unreported].filter(([, sent]) => sent.payment === payment);
-  for (const [hash, { nonce, until, isUnnamed }] of earlier) {
+  for (const [hash, { nonce, until, isUnnamed, ...sent }] of earlier) {
+    if (sent.chain !== chain) throw new AlreadySentError(sent.step, hash, isUnnamed); // its nonce is out of reach
     for (; ; await sleep(client.pollingInterval)) {
       if (nonce === undefined || (await isShown(client, hash)) || (await isUsed(nonce)))
         throw new AlreadySentError(name, hash, isUnnamed);
@@ -61,7 +68,7 @@ export async function once<Options extends SendOptions & Routed>(
     if (step !== name) return;
     const rival = earlier.find(([, { nonce }]) => nonce !== sent.nonce);
     if (rival) throw new AlreadySentError(name, rival[0]);
-    unreported.set(hash, { ...sent, payment, until: Date.now() + lagOf(client) });
+    unreported.set(hash, { ...sent, payment, chain, step, until: Date.now() + lagOf(client) });
   };
   const hash = await work({ ...options, note });
   for (const settled of [hash, ...earlier.map(([hash]) => hash)]) unreported.delete(settled);

@@ -12,7 +12,7 @@ import { getBlockNumber, getGasPrice, readContract } from "viem/actions";
 import { systemBridgeAbi } from "./abi.js";
 import { type BridgeClient, SYSTEM_BRIDGE, getContracts, getDeployed, isTrusted } from "./contracts.js";
 import { NotInBlockError, TandemError } from "./errors.js";
-import { type RequestOptions, forceCall } from "./inbox.js";
+import { type RequestOptions, forceAs } from "./inbox.js";
 import { despiteLag } from "./lag.js";
 import { type RecipientOptions, checkExistsThere, checkTakesEther } from "./loss.js";
 import {
@@ -75,7 +75,7 @@ export type WithdrawalStatus = MessageStatus<"filled" | "claimable" | "claimed" 
     nodeSays?: "filled" | "claimed";
   };
 /** Anybody may claim. Only the recipient may redirect the money with `redirectTo`. */
-export type ClaimOptions = SendOptions & { redirectTo?: Address };
+export type ClaimOptions = SendOptions & { redirectTo?: Address; trustRecipient?: boolean };
 /** With `redirectTo`, `limit` is the most to take out of the escrow, for a token that cannot move all at once. */
 export type CollectOptions = ClaimOptions & { limit?: bigint };
 /**
@@ -163,7 +163,7 @@ export async function forceWithdrawal(
   // The way out must not depend on a node.
   if (parameters.gas === undefined) await checkExistsThere(client, client.l1, parameters);
   if (!isToken(parameters.token)) await checkTakesEther(client, parameters);
-  return forceCall(client, { ...parameters, ...call });
+  return forceAs(client, { ...parameters, ...call }, [client, "withdrawal", parameters]);
 }
 
 export async function claimStatus(client: BridgeClient, message: RpcMessage, token: Address): Promise<ClaimStatus> {
@@ -277,6 +277,7 @@ async function payOut(client: BridgeClient, status: WithdrawalStatus, options: C
   await checkNotToken(client, token, redirectTo);
   await checkNotTwin(client, token, redirectTo ?? order?.payee ?? order?.recipient);
   if (redirectTo) await checkRecipientOnL1(client, redirectTo);
+  await checkExistsThere(client, client.l1, { ...options, to: redirectTo });
   if (order) {
     const advance = await getDeployed(client, "advance");
     const data = redirectTo

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { connect, fetchChain } from "@tandem/viem";
+import { AlreadySentError, connect, fetchChain } from "@tandem/viem";
 import { createWalletClient, http, pad, parseTransaction, serializeTransaction, toFunctionSelector, toHex } from "viem";
 import { generatePrivateKey, privateKeyToAccount } from "viem/accounts";
 
@@ -10,19 +10,27 @@ const ID = 271828,
   CURVE_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n,
   [contract, to] = ["22", "d1"].map((byte) => "0x" + byte.repeat(20)),
   account = privateKeyToAccount(generatePrivateKey()),
+  place = { batch: "0x0", index: "0x0" },
+  payload = `0x00${to.slice(2)}${"1".padStart(64, "0")}`,
+  proof = { ...place, chainId: toHex(ID), sender: to, payload, path: Array(16).fill(pad("0x0")) },
   signedFor = [];
 let named = 1,
-  stalled = false;
+  stalled = false,
+  l1Signs = false;
 
 function answer(path, method, [first] = []) {
+  if (["status()", "rules()", "frozen()"].map(toFunctionSelector).includes(first?.data))
+    return "0x" + "00".repeat(1024);
   if (path === "/l1" && method === "eth_call")
     return pad(first.data === toFunctionSelector("chainId()") ? toHex(ID) : contract);
-  if (path === "/l1") return { eth_chainId: "0x1", eth_getCode: first === contract ? "0x60" : "0x" }[method];
+  const onL1 = { eth_chainId: "0x1", eth_getCode: first === contract ? "0x60" : "0x" }[method];
+  if (path === "/l1" && (onL1 || !l1Signs)) return onL1;
   if (method === "eth_sendRawTransaction") signedFor.push(parseTransaction(first).chainId);
   return {
     tandem_status: { chainId: toHex(named), stalled, volition: { open: true, members: [to], quorum: "0x1" } },
     tandem_l1Contracts: { l1ChainId: "0x1", chain: contract },
     tandem_getWithdrawals: { oldest: "0x5", withdrawals: [{ batch: "0x6", index: "0x0" }], next: null },
+    tandem_getWithdrawal: { ...place, to, amount: "0x1", proof },
     tandem_getTwin: { risks: [] },
     eth_chainId: toHex(named),
     eth_getCode: "0x60",
@@ -114,9 +122,38 @@ async function saysThatAListBeginsAtASnapshot() {
   assert.deepEqual([await list({ onGap: (batch) => gaps.push(batch) }), gaps], [[{ batch: 6, index: 0 }], [5]]);
 }
 
+async function redirectsToNoContractOfL2Alone() {
+  const client = await connect({ rpc: own, l1Rpc, account }),
+    claim = { batch: 0, index: 0, redirectTo: to };
+  await assert.rejects(client.claimWithdrawal(claim), { option: "trustRecipient" });
+  await assert.rejects(client.claimWithdrawal({ ...claim, trustRecipient: true }), /not served/);
+}
+
+async function paysOnceByEitherLayer() {
+  l1Signs = true;
+  const client = await connect({ rpc: own, l1Rpc, account }),
+    terms = { to, trustRecipient: true, maxFee: 2n ** 200n, gas: 21_000n };
+  for (const [first, second, more] of [
+    [client.withdraw, client.forceWithdrawal, { amount: 1n }],
+    [client.forceWithdrawal, client.withdraw, { amount: 2n }],
+    [client.forceCall, (call) => client.sendEncryptedTransaction({ ...call, data: "0x" }), { value: 3n }],
+  ]) {
+    await assert.rejects(first({ ...terms, ...more }), /not served/);
+    const sent = signedFor.length,
+      error = await second({ ...terms, ...more }).catch((error) => error);
+    assert(error instanceof AlreadySentError, error);
+    assert.equal(signedFor.length, sent);
+    if (!more.amount) continue;
+    await assert.rejects(second({ ...terms, ...more, again: error.hash }), /not served/);
+    assert.equal(signedFor.length, sent + 1);
+  }
+}
+
 await signsNothingForAnIdInDoubt();
 await signsForAConfirmedId();
 await forcesNothingThatCanNeverRun();
 await saysThatAListBeginsAtASnapshot();
+await redirectsToNoContractOfL2Alone();
+await paysOnceByEitherLayer();
 server.close();
 server.closeAllConnections();
