@@ -1,9 +1,10 @@
 """Kubernetes' own API server and controllers, with a stand-in for the kubelet that gives each pod to
 `podman kube play`. A kubelet would change the machine's sysctls.
 
-As a kubelet would, sync() mounts Secrets and volumes for the pod's fsGroup, runs init containers first, restarts
-containers, and reports readiness. In place of kube-proxy and DNS, a pod has the addresses of its Services, whose names
-are in /etc/hosts. Nothing schedules: requests, affinities, access modes and NetworkPolicies are only validated."""
+As a kubelet would, sync() waits for a pod's Secrets, mounts them and its volumes for its fsGroup, runs init containers
+first, restarts containers, and reports readiness. In place of kube-proxy and DNS, a pod has the addresses of its
+Services, whose names are in /etc/hosts. Nothing schedules: requests, affinities, access modes and NetworkPolicies are
+only validated."""
 import base64
 import copy
 import json
@@ -34,6 +35,13 @@ exec podman exec -i "$2-$4" "${{@:6}}"
 
 def kubectl(*words, **options):
     return run("kubectl", *words, **options).stdout
+
+
+def required_secrets(spec):
+    variables = [variable for container in spec["containers"] for variable in container.get("env", [])]
+    sources = ([volume.get("secret") for volume in spec.get("volumes", [])]
+               + [variable.get("valueFrom", {}).get("secretKeyRef") for variable in variables])
+    return {one.get("secretName") or one["name"] for one in sources if one and not one.get("optional")}
 
 
 class Pod:
@@ -137,7 +145,7 @@ class Pod:
 class Cluster:
     def __init__(self, folder):
         self.folder = folder
-        self.pods, self.networks, self.services, self.stopped = {}, {}, {}, []
+        self.pods, self.networks, self.services, self.stopped, self.lacking = {}, {}, {}, [], {}
         machines.make_bridge(folder, f"{NETWORK}1", f"{NETWORK}1 l1.test\n")
         (folder / "bin").mkdir()
         (folder / "bin/kubectl").write_text(KUBECTL)
@@ -162,6 +170,14 @@ class Cluster:
         Process("kube-controller-manager", f"--kubeconfig={folder}/kubeconfig", f"--controllers={CONTROLLERS}",
                 "--leader-elect=false", "--secure-port=0", log=folder / "controllers.log")
         kubectl("label", "namespace", "default", "pod-security.kubernetes.io/enforce=restricted")
+
+    def set_name(self, name, address):
+        """In place, since every container has this file mounted."""
+        with open(self.folder / "hosts", "r+") as hosts:
+            lines = [line for line in hosts if line.split()[1] != name]
+            hosts.seek(0)
+            hosts.writelines([*lines, f"{address} {name}\n"])
+            hosts.truncate()
 
     def network_of(self, labels):
         """It outlives the pod, so that no neighbour remembers a dead link address."""
@@ -191,8 +207,7 @@ class Cluster:
         for service in items:
             if service["kind"] == "Service" and (name := service["metadata"]["name"]) not in self.services:
                 self.services[name] = service["spec"]
-                with open(self.folder / "hosts", "a") as hosts:
-                    hosts.write(f"{service['spec']['clusterIP']} {name}\n")
+                self.set_name(name, service["spec"]["clusterIP"])
         wanted = {pod["metadata"]["uid"]: pod for pod in items if pod["kind"] == "Pod"}
         for uid in self.pods.keys() - wanted.keys():
             pod = self.pods.pop(uid)
@@ -202,7 +217,10 @@ class Cluster:
         for uid, pod in wanted.items():
             if uid in self.pods:
                 self.pods[uid].sync(exits)
-            else:
+                continue
+            secrets = kubectl("get", "secrets", "-o=jsonpath={.items[*].metadata.name}").split()
+            self.lacking[name := pod["metadata"]["name"]] = required_secrets(pod["spec"]).difference(secrets)
+            if not self.lacking[name]:
                 self.pods[uid] = Pod(self, pod)
 
     def pod(self, prefix):

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Founds a chain by docs/operate/found.md and kubernetes.md, with the commands taken from those pages: four releases
-of the chart in the cluster of cluster.py, with mock proofs on anvil. Then a withdrawal, a rolling update, a backup,
-and bad input. Needs root. Usage: pods_job.py BUILD [--keep DIR]"""
+"""Founds a chain by docs/operate/found.md and kubernetes.md, with the commands taken from those pages: in the cluster
+of cluster.py, with mock proofs on anvil. Two validators begin on hosts with release 0.5, which cannot run in the chart,
+and move into it one at a time. Then a withdrawal, the bill, a rolling update, backups, and bad input. Needs root."""
 import argparse
 import contextlib
 import json
@@ -12,8 +12,10 @@ import shutil
 
 from tests.lib.anvil import Anvil
 from tests.lib.counted import check, passed, say, skip_unless
-from tests.lib.machines import commands
+from tests.lib.machines import Machine, commands
 from tests.lib.paths import scratch, secret
+from tests.lib.settlement import receipts
+from tests.lib.walk import play
 from tests.packaging import podman
 from tests.packaging.cluster import NETWORK, PROBE, Cluster, kubectl
 from tests.packaging.prefix import CHART
@@ -35,8 +37,18 @@ helm() { command helm "$@" --set options.storage.min_free_bytes=32MiB --set jobS
 """
 
 
+def make_claim(name):
+    spec = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}
+    kubectl("create", "-f-", input=json.dumps({"apiVersion": "v1", "kind": "PersistentVolumeClaim",
+                                               "metadata": {"name": name}, "spec": spec}))
+
+
+def has_succeeded(job):
+    return kubectl("get", f"job/{job}", "-o=jsonpath={.status.succeeded}") == "1"
+
+
 class Walk:
-    def __init__(self, folder, cluster):
+    def __init__(self, folder, cluster, old):
         self.folder, self.cluster = folder, cluster
         self.l1 = Anvil("--hardfork", "osaka", "--block-time", 1, "--gas-limit", 60_000_000, "--slots-in-an-epoch", 1,
                         "--no-request-size-limit", "--cache-path", folder / "anvil", host=f"{NETWORK}1", port=8545)
@@ -45,6 +57,18 @@ class Walk:
                     "GATEKEEPER": OWNER, "MEMBERS": ",".join(f"0x{256 + member:040x}" for member in range(12)),
                     "CAPACITY": 5000000, "LOAD": 1}
         secret(folder / "password", "open\n")
+        self.hosts = {name: self.make_host(name, f"{NETWORK}{number}", old)
+                      for number, name in enumerate(NAMES[2:], 100)}
+
+    def make_host(self, name, address, program):
+        host = Machine(self.folder, f"host-{name}", self.env["L1"])
+        host.connect(address)
+        self.cluster.set_name(f"{name}-peers-0", address)
+        host.env |= {"PATH": f"{program.parent}:{host.env['PATH']}", "OWNER": OWNER, "NAME": name,
+                     "HOST": f"{name}-peers-0"}
+        del host.env["TANDEM_PROVER_MODE"]
+        host.fund = lambda account, _: self.l1.set_balance(account, 10**6 * ETHER)
+        return host
 
     def shell(self, who, text, **options):
         (self.folder / who).mkdir(exist_ok=True)
@@ -54,8 +78,8 @@ class Walk:
             self.l1.set_balance(account, 10**6 * ETHER)
         return printed
 
-    def follow(self, who, section, block=0):
-        return self.shell(who, "\n".join(commands(*section.split("#"))[block]))
+    def follow(self, who, section, block=0, edit=str):
+        return self.shell(who, edit("\n".join(commands(*section.split("#"))[block])))
 
     def upgrade(self, who, settings):
         self.shell(who, f"helm upgrade $NAME $CHART --reuse-values {settings}")
@@ -96,33 +120,60 @@ class Walk:
         return self.waits_with(f"{name}-signer-0", "waiting for the sign guard")
 
     def send_genesis(self):
-        for name in NAMES:
-            (self.folder / name).mkdir(exist_ok=True)
-            shutil.copy(self.folder / "founder/genesis.json", self.folder / name)
+        for folder in (*(self.folder / name for name in NAMES), *(host.folder for host in self.hosts.values())):
+            folder.mkdir(exist_ok=True)
+            shutil.copy(self.folder / "founder/genesis.json", folder)
 
     def found(self):
-        self.follow("founder", "found.md#1. Make the draft")
+        # Release 0.5 refuses a development chain's file that names the time.
+        self.follow("founder", "found.md#1. Make the draft", edit=lambda text: text.replace("--proven-within 1h", ""))
         self.send_genesis()
         (registrations := self.folder / "founder/registrations").mkdir()
-        for name in NAMES:
+        for name in NAMES[:2]:
             self.follow(name, "kubernetes.md#Make the homes")
             shutil.copy(self.folder / name / "signer/registration.json", registrations / f"{name}.json")
+        for name, host in self.hosts.items():
+            host.follow(*commands("found.md", "2. Register each validator"))
+            shutil.copy(host.folder / ".tandem/registration.json", registrations / f"{name}.json")
         self.follow("founder", "found.md#3. Finish the file and deploy")
         self.follow("founder", "found.md#Rehearse on one machine")
         self.send_genesis()
         passed("the contracts are deployed")
 
-        for name in NAMES:
-            self.follow(name, "kubernetes.md#Install a validator")
-            if name != "v1":
-                self.upgrade(name, f"--set 'validator.nodes={{{name}-node}}'")
-            self.until(f"{name}'s signer waits for its guard", lambda: self.waits_for_guard(name))
-            self.follow(name, "kubernetes.md#Install a validator", 1)
-            if name == "v1":
-                self.until("v1's pods are ready alone", lambda: self.is_ready("v1-node-0", "v1-node-1", "v1-signer-0"))
-                check(self.ops("v1-peers-0", "/readyz")[0] == 503, "though there is no quorum")
-        self.until("all four sign", lambda: all(map(self.signs, NAMES)))
+    def install(self, name, settings=""):
+        """Only v1 has a standby."""
+        def edit(text):
+            return (text if name == "v1" else re.sub(r" standby|,\$NAME-standby", "", text)) + f" {settings}"
+        self.follow(name, "kubernetes.md#Install a validator", edit=edit)
+        self.until(f"{name}'s signer waits for its guard", lambda: self.waits_for_guard(name))
+        self.follow(name, "kubernetes.md#Install a validator", 1)
+
+    def start(self):
+        self.install("v1")
+        self.until("v1's pods are ready alone", lambda: self.is_ready("v1-node-0", "v1-node-1", "v1-signer-0"))
+        check(self.ops("v1-peers-0", "/readyz")[0] == 503, "though there is no quorum")
+        self.install("v2")
+        for name, host in self.hosts.items():
+            check(host.ask("version")["version"].startswith("0.5"), f"{name} has release 0.5")
+            host.follow(*commands("found.md", "4. Start each validator"))
+        self.until("all four sign", lambda: self.signs("v1") and self.signs("v2") and all(
+            host.ask("status").get("duty", {}).get("state") == "signing" for host in self.hosts.values()))
         self.until("v1 has a standby", lambda: "standby" in self.duties("v1"))
+        self.until("L1 has settled a batch", lambda: self.hosts["v4"].ask("l1 status").get("finalized"))
+
+    def move_in(self, name):
+        """Meanwhile the other three are just a quorum, so each of them must vote."""
+        host, height = self.hosts.pop(name), self.status("v2-peers-0")["latest"]
+        make_claim(claim := f"{name}-backups")
+        host.stop()
+        host.follow([f"tandem db backup {self.cluster.volume(claim)}/chain-0.db", "tandem guard export >guard.json"])
+        self.shell(name, f"cp -a {host.folder}/.tandem node; cp {host.folder}/guard.json .")
+        self.until(f"the chain goes on without {name}", lambda: self.status("v2-peers-0")["latest"] > height + 10)
+        self.follow(name, "kubernetes.md#Move a validator in")
+        self.install(name, f"--set backup.claim={claim},backup.restore=true")
+        self.until(f"{name} signs in its pod", lambda: self.is_ready(f"{name}-node-0") and self.signs(name))
+        check("checked and restored" in self.cluster.pod(f"{name}-node-0").prepared, "with the database of 0.5")
+        check(host.shell("tandem start || test $? = 80", required=False) is not None, "its old host refuses to start")
 
     def serve_and_withdraw(self):
         self.follow("v2", "kubernetes.md#Serve JSON-RPC")
@@ -134,6 +185,21 @@ class Walk:
         self.shell("founder", f"tandem bridge claim {sent['l2Transaction']} {user}")
         check(self.l1.balance(PAYEE) == ETHER, "a withdrawal through the follower is paid on L1")
         check(Client("http://public-rpc:8645").balance(USER.address) < 9 * ETHER, "and has left the chain")
+
+    def compare_bill(self):
+        """Mock proofs cost less than the dry run says, so launch_walk.py tests that. v2 has only one L1 account."""
+        account = "0x" + json.loads((self.folder / "v2/node/l1/key.json").read_text())["address"].lower()
+
+        def agreed():
+            report = self.cluster.pod("v2-node-0").execute("node", "tandem", "validator", "report", "--json").json()
+            told = sum(int(day["gas"] or "0", 0) for day in report["days"])
+            sent = receipts(self.l1, {account})
+            paid = sum(int(one.get(gas) or "0", 16) * int(one.get(price) or "0", 16) for one in sent
+                       for gas, price in (("gasUsed", "effectiveGasPrice"), ("blobGasUsed", "blobGasPrice")))
+            # The report counts whole gwei.
+            return len(sent) > 1 and abs(told - paid) <= len(sent) * 10**9 and (told, len(sent))
+        told, count = self.cluster.until("v2's report agrees with L1's receipts", agreed)
+        passed(f"v2's report has the {told / ETHER:.6f} ether that L1 has charged for its {count} transactions")
 
     def prove(self):
         self.follow("v2", "kubernetes.md#Prove")
@@ -159,17 +225,18 @@ class Walk:
         def is_updated():
             assert sum(map(self.is_ready, ("v1-node-0", "v1-node-1"))) > 0, "both nodes are down"
             return all(self.cluster.pod(name) != pod for name, pod in old.items()) and self.is_ready(*old)
-        self.upgrade("v1", "--set options.log.format=json")
+        podman.podman("tag", podman.IMAGE, newer := f"{podman.IMAGE}:next")
+        self.upgrade("v1", f"--set image={newer}")
         self.until("a rolling update takes one node at a time", is_updated)
         check(all(set(codes) == {0} for name, codes in self.cluster.stopped if name in old), "each stops with status 0")
+        images = podman.podman("ps", "--filter=name=^v1-.*-(node|settle|signer)$", "--format={{.Image}}").stdout
+        check(images.split() == [newer] * 5, "all have the new image")
         self.until("v1 signs again", lambda: self.signs("v1"))
 
     def back_up(self):
-        claim = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}
-        kubectl("create", "-f-", input=json.dumps({"apiVersion": "v1", "kind": "PersistentVolumeClaim",
-                                                   "metadata": {"name": "backups"}, "spec": claim}))
+        make_claim("backups")
         self.follow("v2", "kubernetes.md#Back up and restore")
-        self.until("a backup is made", lambda: kubectl("get", "job/first", "-o=jsonpath={.status.succeeded}") == "1")
+        self.until("a backup is made", lambda: has_succeeded("first"))
         check(len(os.listdir(self.cluster.volume("backups"))) == 1, "it is one file")
         with self.without_pod("public-follower") as volume:
             run("find", volume, "-mindepth", 1, "-delete")
@@ -184,6 +251,21 @@ class Walk:
                    lambda: self.cluster.pod("public-follower-0") != old and self.is_ready("public-follower-0"))
         check("checked and restored" in self.cluster.pod("public-follower-0").prepared, "it has the backup")
         check(any(volume.glob("old.damaged-*/chain.db")) and (volume / "data/kept").exists(), "and has lost no file")
+
+    def restore_a_validator(self):
+        """The copy is of the database whose node was killed, and restoring checks it."""
+        kubectl("create", "job", "second", "--from=cronjob/v3-backup")
+        self.until("a validator's backup is made", lambda: has_succeeded("second"))
+        old, height = self.cluster.pod("v3-node-0"), self.status("v3-peers-0")["latest"]
+        self.until("v3 has signed more since", lambda: self.status("v3-peers-0")["latest"] > height + 10)
+        self.upgrade("v3", "--set backup.replace.v3-node-0=damaged")
+        kubectl("delete", "pod", "v3-node-0")
+        self.until("its node starts anew", lambda: self.cluster.pod("v3-node-0") != old and self.is_ready("v3-node-0"))
+        newest = max(os.listdir(self.cluster.volume("v3-backups")))
+        check(newest != "chain-0.db" and f"{newest}: checked and restored" in self.cluster.pod("v3-node-0").prepared,
+              "with the newest backup")
+        self.until("it fetches the later blocks, and signs",
+                   lambda: self.status("v3-peers-0")["latest"] > height + 20 and self.signs("v3"))
 
     @contextlib.contextmanager
     def without_pod(self, name):
@@ -203,6 +285,7 @@ class Walk:
         podman.podman("kill", "v3-node-0-node", "v3-node-0-settle", "v3-signer-0-signer")
         self.until("killed pods sign again", lambda: (now := self.status("v3-peers-0")).get("latest", 0) > before + 20
                    and now["duty"]["state"] == "signing")
+        check(self.cluster.pod("v3-node-0").errors["node"][0] == 128 + 9, "the status tells of the signal")
 
     def lift_a_halt(self):
         for claim in ("v3-signer", "data-v3-node-0"):
@@ -220,8 +303,7 @@ class Walk:
             run("cp", "-a", volume, self.folder / "snapshot")
 
         self.shell("v4", "helm install twin $CHART --set image=$IMAGE --set-file genesis=genesis.json "
-                         "--set 'validator.nodes={v4-standby}',signer.secret=v4-signer")
-        kubectl("scale", "statefulset/twin-node", "--replicas=0")
+                         "--set 'validator.nodes={none}',signer.secret=v4-signer")
         self.until("a second release with the key has no guard", lambda: self.waits_for_guard("twin"))
         with self.without_pod("twin-signer") as clone:
             run("cp", "-aT", self.folder / "snapshot", clone)
@@ -252,15 +334,26 @@ class Walk:
             check("\ntandem_equivocations_seen_total 0\n" in self.ops(f"{name}-peers-0", "/metrics")[1],
                   f"{name} has seen no double signature")
 
-    def lack_a_file(self):
-        kubectl("patch", "secret", "v3-node", "--type=json", "-p", '[{"op": "remove", "path": "/data/password"}]')
-        kubectl("delete", "pod", "v3-node-0")
+    def lack_a_secret(self):
+        def make_secret(files):
+            self.shell("v3", f"kubectl delete --ignore-not-found secret v3-node\n"
+                             f"kubectl create secret generic v3-node --from-file {files}")
+        kubectl("delete", "secret/v3-node", "pod/v3-node-0")
+        self.until("a pod waits for its Secret", lambda: self.cluster.lacking.get("v3-node-0") == {"v3-node"})
+        make_secret(files := "node/tandem.toml,node/keys,node/l1/key.json")
         self.has_failed("v3-node-0", "prepare", 78, "lacks password")
+        make_secret(f"{files},node/password")
+        kubectl("delete", "pod", "v3-node-0")
+        self.until("with the whole Secret it signs again", lambda: self.signs("v3"))
+        check("restored" not in self.cluster.pod("v3-node-0").prepared, "and has kept its database")
 
 
 def main():
+    def path(name):
+        return pathlib.Path(name).resolve()
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("build", type=lambda name: pathlib.Path(name).resolve())
+    parser.add_argument("build", type=path, help="a build with the packages of `make deb`")
+    parser.add_argument("old", type=path, help="what tools/old_release.sh 0.5 prints")
     parser.add_argument("--keep", type=pathlib.Path, help="a new folder for the files and logs")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     args = parser.parse_args()
@@ -275,10 +368,10 @@ def main():
         try:
             cluster.start()
             say("the image is built, and the API server runs")
-            walk = Walk(folder, cluster)
-            for step in (walk.found, walk.serve_and_withdraw, walk.update, walk.back_up, walk.fill_and_kill,
-                         walk.lift_a_halt, walk.try_to_sign_twice, walk.prove, walk.lack_a_file):
-                step()
+            w = Walk(folder, cluster, args.old)
+            play(w.found, w.start, lambda: w.move_in("v3"), w.serve_and_withdraw, lambda: w.move_in("v4"),
+                 w.compare_bill, w.update, w.back_up, w.fill_and_kill, w.restore_a_validator, w.lift_a_halt,
+                 w.lack_a_secret, w.try_to_sign_twice, w.prove)
         except (SystemExit, AssertionError):
             for pod in cluster.pods.values():
                 for container in pod.stages[0]:
@@ -286,7 +379,6 @@ def main():
             raise
         finally:
             podman.podman("pod", "rm", "--all", "--force", "--time=0")
-    print("1 passed, 0 failed, 0 skipped")
 
 
 if __name__ == "__main__":
