@@ -1,4 +1,6 @@
 /* Whom a new chain pays from its start, by the rules for a deposit (cli/bridge/recipient.c). */
+#include <string.h>
+
 #include "base/core/hex.h"
 #include "chain/genesis/reserved.h"
 #include "cli/l1/subcommands.h"
@@ -6,6 +8,9 @@
 #include "l1/calls/loss.h"
 #include "l1/calls/pinned.h"
 #include "l1/calls/timelock.h"
+
+/* Of one eth_call: 20 kB, which every endpoint takes, and 3 million gas. */
+constexpr uint32_t SCREENED_MAX = 1000;
 
 struct recipients {
     struct l1_command *c;
@@ -66,7 +71,8 @@ static int fail_silent(const struct l1_command *c)
                          "L1 does not answer: %s", l1_rpc_why(c->rpc));
 }
 
-static int check(const struct recipients *r, const char *name, const struct td_addr *to)
+static int check(const struct recipients *r, const char *name, const struct td_addr *to,
+                 bool may_have_code)
 {
     const struct l1_command *c = r->c;
     const struct node_genesis_account *a = node_genesis_account(&c->genesis, to);
@@ -81,7 +87,7 @@ static int check(const struct recipients *r, const char *name, const struct td_a
                              "%s: it would be lost: %s is %s\nName an account that somebody "
                              "controls on this chain",
                              name, shown, what);
-    if (!c->trust_recipient && l1_is_contract(&r->at, to, &is_contract) != TD_OK)
+    if (may_have_code && !c->trust_recipient && l1_is_contract(&r->at, to, &is_contract) != TD_OK)
         return fail_silent(c);
     return is_contract ? node_cli_fail(
                              &c->prover.cli, c->prover.err, NODE_EXIT_CHECK_FAILED,
@@ -91,14 +97,47 @@ static int check(const struct recipients *r, const char *name, const struct td_a
                        : NODE_EXIT_OK;
 }
 
+/* Sets out[count] to zero for each account without code on L1.  A request for each would take hours
+ * for a large genesis, so one eth_call runs creation code that is followed by the addresses. */
+static void screen(const struct node_l1_at *at, uint8_t *out,
+                   const struct node_genesis_account *accounts, uint32_t count)
+{
+    constexpr uint8_t CODE_BYTES = 40;
+    const uint8_t high = (uint8_t)(count >> 8), low = (uint8_t)count;
+    // clang-format off
+    uint8_t data[CODE_BYTES + SCREENED_MAX * TD_ADDR_BYTES] = {
+        0x61, high, low, 0x80,                                  /* i = count */
+        0x5b, 0x60, 1, 0x90, 0x03,                              /* 4: i -= 1 */
+        0x60, 20, 0x81, 0x60, 20, 0x02, 0x60, CODE_BYTES, 0x01, /* address i */
+        0x60, 12, 0x39,                                         /* into word 0 */
+        0x60, 0, 0x51, 0x3b, 0x15, 0x15,                        /* whether it has code */
+        0x81, 0x60, 32, 0x01, 0x53,                             /* into byte 32 + i */
+        0x80, 0x60, 4, 0x57,                                    /* to 4 unless i is 0 */
+        0x50, 0x60, 32, 0xf3};                                  /* return these bytes */
+    // clang-format on
+    for (size_t i = 0; i < count; i++)
+        memcpy(data + CODE_BYTES + i * TD_ADDR_BYTES, accounts[i].addr.b, TD_ADDR_BYTES);
+    const struct l1_rpc_call call = {
+        .create = true, .data = td_bytes_of(data, CODE_BYTES + (size_t)count * TD_ADDR_BYTES)};
+    size_t len = 0;
+    /* An endpoint that runs no creation code is asked about each. */
+    if (l1_rpc_read(at->rpc, &call, &at->head, out, count, &len) != TD_OK || len != count)
+        memset(out, 1, count);
+}
+
 static int check_genesis(const struct recipients *r)
 {
     const struct node_genesis *g = &r->c->genesis;
-    int code = check(r, "feeVault", &g->params.fee_vault);
-    /* Ethereum's test networks give each precompile one wei. */
-    for (uint32_t i = 0; code == NODE_EXIT_OK && i < g->account_count; i++)
+    uint8_t has_code[SCREENED_MAX];
+    int code = check(r, "feeVault", &g->params.fee_vault, true);
+    for (uint32_t i = 0; code == NODE_EXIT_OK && i < g->account_count; i++) {
+        const uint32_t left = g->account_count - i, place = i % SCREENED_MAX;
+        if (place == 0)
+            screen(&r->at, has_code, &g->accounts[i], left < SCREENED_MAX ? left : SCREENED_MAX);
+        /* Ethereum's test networks give each precompile one wei. */
         if (exec_u256_u64_or_max(&g->accounts[i].balance) > 1u)
-            code = check(r, "alloc", &g->accounts[i].addr);
+            code = check(r, "alloc", &g->accounts[i].addr, has_code[place] != 0);
+    }
     return code;
 }
 
@@ -113,6 +152,6 @@ int l1_check_recipients(struct l1_command *c, const struct node_l1_plan *plan,
     /* A chain whose nodes run already cannot change its genesis, and must still get to L1. */
     int code = started || c->trust_recipient ? NODE_EXIT_OK : check_genesis(&r);
     for (uint32_t i = deposits->made; code == NODE_EXIT_OK && i < deposits->count; i++)
-        code = check(&r, "--for", &deposits->accounts[i]);
+        code = check(&r, "--for", &deposits->accounts[i], true);
     return code;
 }

@@ -23,6 +23,9 @@ enum td_error node_l1_genesis_file_init(struct node_l1_genesis_file *out,
                                         const struct node_genesis *g)
 {
     *out = (struct node_l1_genesis_file){.text = NULL};
+    /* The addresses alone would not fit. */
+    if (g->account_count > NODE_L1_PARTS_MAX * NODE_L1_PART_BYTES / (2u * TD_ADDR_BYTES))
+        return TD_OK;
     struct node_genesis *bare = malloc(sizeof *bare);
     FILE *stream = bare != NULL ? open_memstream(&out->text, &out->len) : NULL;
     bool good = stream != NULL;
