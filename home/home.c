@@ -14,6 +14,7 @@
 #include "base/host/file.h"
 #include "base/host/folder.h"
 #include "base/host/secret.h"
+#include "chain/genesis/brief.h"
 #include "chain/genesis/commitment.h"
 #include "common/exit_codes.h"
 #include "consensus/guard.h"
@@ -139,13 +140,16 @@ static int load_era(const struct node_cli *cli, FILE *err, struct node_genesis *
                          why);
 }
 
-int node_home_genesis(const struct node_cli *cli, FILE *err, struct node_genesis *g)
+static int load_genesis(const struct node_cli *cli, FILE *err, struct node_genesis *g,
+                        bool is_brief)
 {
-    char path[NODE_PATH_BYTES], cache[NODE_PATH_BYTES];
+    char path[NODE_PATH_BYTES], cache[NODE_PATH_BYTES], brief[NODE_PATH_BYTES];
     struct node_genesis_error why;
     node_cli_home_path(path, cli, "genesis.json");
     node_cli_home_path(cache, cli, NODE_COMMITMENT_FILE);
-    enum td_error e = node_genesis_load_cached(g, path, cache, &why);
+    node_cli_home_path(brief, cli, NODE_BRIEF_FILE);
+    const enum td_error e = is_brief ? node_genesis_load_brief(g, path, cache, brief, &why)
+                                     : node_genesis_load_cached(g, path, cache, &why);
     if (e == TD_OK)
         return load_era(cli, err, g);
     if (e == TD_E_NOTFOUND)
@@ -154,6 +158,16 @@ int node_home_genesis(const struct node_cli *cli, FILE *err, struct node_genesis
                              "--genesis FILE",
                              path, cli->home);
     return node_cli_fail(cli, err, e == TD_E_IO ? NODE_EXIT_IO : NODE_EXIT_CONFIG, "%s", why.text);
+}
+
+int node_home_genesis(const struct node_cli *cli, FILE *err, struct node_genesis *g)
+{
+    return load_genesis(cli, err, g, false);
+}
+
+int node_home_genesis_brief(const struct node_cli *cli, FILE *err, struct node_genesis *g)
+{
+    return load_genesis(cli, err, g, true);
 }
 
 /* ---- keys */

@@ -59,6 +59,8 @@ int node_home_options(const struct node_cli *cli, FILE *err);
 
 /* HOME/genesis.json and era.json.  node_genesis_free after NODE_EXIT_OK. */
 int node_home_genesis(const struct node_cli *cli, FILE *err, struct node_genesis *g);
+/* The same without the accounts, and quick however many they are (chain/genesis/brief.h). */
+int node_home_genesis_brief(const struct node_cli *cli, FILE *err, struct node_genesis *g);
 
 /* ---- keys */
 

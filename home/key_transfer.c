@@ -126,7 +126,7 @@ static int guard_genesis(const struct node_cli *cli, FILE *err, struct td_hash *
 {
     struct node_genesis *g = calloc(1, sizeof *g);
     TD_ASSERT(g != NULL);
-    int code = node_home_genesis(cli, err, g);
+    int code = node_home_genesis_brief(cli, err, g);
     if (code == NODE_EXIT_OK) {
         *genesis = g->genesis_hash;
         node_genesis_free(g);

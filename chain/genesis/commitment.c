@@ -8,9 +8,6 @@
 #include "base/host/file.h"
 #include "chain/genesis/genesis_internal.h"
 
-/* A smaller state is built in a tenth of a second. */
-constexpr uint64_t LEAVES_MIN = 1u << 14;
-
 struct record {
     struct td_hash commitment, check;
 };
@@ -52,7 +49,7 @@ void node_genesis_remember(const struct node_genesis *g, const char *cache)
 {
     struct td_hash kept;
     TD_ASSERT(!td_hash_is_zero(&g->state_commitment));
-    if (node_genesis_leaves(g) < LEAVES_MIN || recall(g, cache, &kept))
+    if (!node_genesis_is_large(g) || recall(g, cache, &kept))
         return;
     const struct record r = record_of(g, g->state_commitment);
     const struct td_bytes content = td_bytes_of(&r, sizeof r);

@@ -36,3 +36,12 @@ enum td_error node_genesis_summarize(struct node_genesis_report *report, const c
 bool node_genesis_is_system(const struct td_addr *addr);
 /* Add what is unsafe or unlikely about the values that could be read. */
 void node_genesis_review(const struct node_genesis *g, struct node_genesis_report *report);
+
+/* As node_genesis_hash, for a configHash that is known. */
+void node_genesis_set_config_hash(struct node_genesis *g, const struct td_hash *hash);
+
+/* Whether a home should keep what follows from `g`.  A smaller one loads in a tenth of a second. */
+static inline bool node_genesis_is_large(const struct node_genesis *g)
+{
+    return node_genesis_leaves(g) >= 1u << 14;
+}

@@ -7,6 +7,7 @@
 #include "consensus/digest.h"
 #include "consensus/header.h"
 #include "executor/system.h"
+#include "executor/tree/hash_queue.h"
 
 /* ---- hashes */
 
@@ -15,19 +16,21 @@ static void to_keccak(void *self, const char *text, size_t len)
     td_keccak_update(self, text, len);
 }
 
-static void hash_config(struct node_genesis *g)
+void node_genesis_hash(struct node_genesis *g)
 {
     struct td_keccak k;
+    struct td_hash hash;
     const struct node_genesis_sink sink = {&k, to_keccak};
     td_keccak_init(&k);
     node_genesis_emit(g, true, &sink);
-    td_keccak_final(&k, &g->config_hash);
+    td_keccak_final(&k, &hash);
+    node_genesis_set_config_hash(g, &hash);
 }
 
 /* Genesis' block and the result every header up to height 3 carries.  [P-2.7, P-2.4] */
-void node_genesis_hash(struct node_genesis *g)
+void node_genesis_set_config_hash(struct node_genesis *g, const struct td_hash *hash)
 {
-    hash_config(g);
+    g->config_hash = *hash;
     g->params.chain_id = g->chain_id;
     g->params.l1_chain_id = g->l1_chain_id;
     g->params.contract = g->contract;
@@ -43,36 +46,41 @@ void node_genesis_hash(struct node_genesis *g)
  * sentinel, then a leaf for each in order of key (executor/tree.h, 4).  The leaves are written
  * directly, as a block's working memory is ten times that of the state it leaves. */
 
-static enum td_error add_leaf(struct node_ledger *l, const struct exec_tree_leaf *leaf)
+/* An empty one in its place, where the queue can write it later; null if the tree is full. */
+static struct exec_tree_leaf *add_leaf(struct node_ledger *l)
 {
-    return node_ledger_load_leaf(l, l->cursor.leaf_count++, leaf);
+    const uint32_t index = l->cursor.leaf_count++;
+    return node_ledger_load_leaf(l, index, &(struct exec_tree_leaf){}) == TD_OK
+               ? &l->tree.leaves[index]
+               : nullptr;
 }
 
-static enum td_error put_slots(struct node_ledger *l, const struct node_genesis_account *a)
+static enum td_error put_slots(struct node_ledger *l, struct exec_hash_queue *q,
+                               const struct node_genesis_account *a)
 {
     enum td_error err = TD_OK;
     for (uint32_t i = 0; i < a->slot_count && err == TD_OK; i++) {
-        struct exec_tree_leaf leaf = {0};
         if (exec_u256_is_zero(&a->slots[i].value))
             continue;
-        exec_key_slot(&leaf.key, &a->addr, &a->slots[i].slot);
-        exec_slot_value(&leaf.value, &a->slots[i].value);
-        err = add_leaf(l, &leaf);
-        if (err == TD_OK)
-            err = node_ledger_put_slot(l, &a->addr, &a->slots[i].slot, &a->slots[i].value);
+        struct exec_tree_leaf *leaf = add_leaf(l);
+        if (leaf == nullptr)
+            return TD_E_LIMIT;
+        exec_key_slot_by(q, &leaf->key, &a->addr, &a->slots[i].slot);
+        exec_slot_value(&leaf->value, &a->slots[i].value);
+        err = node_ledger_put_slot(l, &a->addr, &a->slots[i].slot, &a->slots[i].value);
     }
     return err;
 }
 
-static enum td_error put_account(struct node_ledger *l, const struct node_genesis_account *a)
+static enum td_error put_account(struct node_ledger *l, struct exec_hash_queue *q,
+                                 const struct node_genesis_account *a)
 {
     struct exec_account account = {.nonce = a->nonce,
                                    .balance = a->balance,
                                    .code_hash = EXEC_EMPTY_CODE_HASH,
                                    .code_bytes = (uint32_t)a->code.len};
     struct td_p2_digest code_digest = EXEC_EMPTY_CODE_DIGEST;
-    struct exec_tree_leaf leaf = {0};
-    enum td_error err = put_slots(l, a);
+    enum td_error err = put_slots(l, q, a);
     if (err == TD_OK && a->code.len > 0) {
         td_keccak256(&account.code_hash, a->code.ptr, a->code.len);
         exec_code_digest(&code_digest, a->code);
@@ -81,15 +89,16 @@ static enum td_error put_account(struct node_ledger *l, const struct node_genesi
     /* An empty account has no leaf. */
     if (err != TD_OK || (a->nonce == 0 && a->code.len == 0 && exec_u256_is_zero(&a->balance)))
         return err;
-    exec_key_account(&leaf.key, &a->addr);
-    err = exec_account_value(&leaf.value, &account, &code_digest);
-    if (err == TD_OK)
-        err = add_leaf(l, &leaf);
+    struct exec_tree_leaf *leaf = add_leaf(l);
+    if (leaf == nullptr)
+        return TD_E_LIMIT;
+    exec_key_account_by(q, &leaf->key, &a->addr);
+    err = exec_account_value_by(q, &leaf->value, &account, &code_digest);
     return err == TD_OK ? node_ledger_put_account(l, &a->addr, &account) : err;
 }
 
 /* The executor writes them into a state of its own; they are copied from there. */
-static enum td_error put_system(struct node_ledger *l)
+static enum td_error put_system(struct node_ledger *l, struct exec_hash_queue *q)
 {
     enum td_error err = node_ledger_genesis_begin(l);
     struct exec_state *s = l->genesis;
@@ -100,7 +109,7 @@ static enum td_error put_system(struct node_ledger *l)
                                                .nonce = from->now.nonce,
                                                .balance = from->now.balance,
                                                .code = exec_state_code(s, &from->addr)};
-        err = put_account(l, &a);
+        err = put_account(l, q, &a);
     }
     return err;
 }
@@ -135,9 +144,11 @@ enum td_error node_genesis_state(const struct node_genesis *g, struct node_ledge
     l->cursor.base_fee = g->base_fee;
     if (g->version != 1u)
         exec_cursor_start_v2(&l->cursor, g->native_target, g->data_target);
-    enum td_error err = put_system(l);
+    struct exec_hash_queue queue = {.hasher = &l->hasher};
+    enum td_error err = put_system(l, &queue);
     for (uint32_t i = 0; i < g->account_count && err == TD_OK; i++)
-        err = put_account(l, &g->accounts[i]);
+        err = put_account(l, &queue, &g->accounts[i]);
+    exec_hash_flush(&queue);
     return err == TD_OK ? close_tree(l) : err;
 }
 

@@ -36,7 +36,7 @@ static int identify(struct context *c, FILE *err, const char *key)
                            : node_home_signer(&c->cli, err, key, file);
     if (code == NODE_EXIT_OK) {
         c->identity.validator = file->addr;
-        code = node_home_genesis(&c->cli, err, g);
+        code = node_home_genesis_brief(&c->cli, err, g);
     }
     if (code == NODE_EXIT_OK) {
         c->identity.genesis = g->genesis_hash;

@@ -207,7 +207,13 @@ int l1_status(struct l1_command *c)
 {
     char path[NODE_PATH_BYTES], contract[TD_ADDR_TEXT_BYTES];
     struct status s = {.set = 0};
-    int code = l1_open(c);
+    int code = NODE_EXIT_OK;
+    if (c->genesis_file == nullptr) {
+        code = node_home_genesis_brief(&c->prover.cli, c->prover.err, &c->genesis);
+        c->has_genesis = code == NODE_EXIT_OK;
+    }
+    if (code == NODE_EXIT_OK)
+        code = l1_open(c);
     if (code != NODE_EXIT_OK)
         return code;
     node_cli_home_path(path, &c->prover.cli, "data/l1/status.json");

@@ -240,7 +240,7 @@ static bool find_chain(struct l1_session *s, uint64_t *l1_chain_id)
         return session_address_option(s, "--contract", s->o->contract, &s->chain);
     if (access(path, F_OK) == 0) {
         struct node_genesis *g = malloc(sizeof *g);
-        s->code = g == NULL ? NODE_EXIT_INTERNAL : node_home_genesis(s->cli, s->err, g);
+        s->code = g == NULL ? NODE_EXIT_INTERNAL : node_home_genesis_brief(s->cli, s->err, g);
         if (s->code == NODE_EXIT_OK) {
             s->chain = g->contract;
             s->chain_id = g->chain_id;

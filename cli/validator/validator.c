@@ -174,7 +174,7 @@ int validator_connect(struct validator_command *v)
 {
     struct l1_command *c = &v->l1;
     const struct node_cli *cli = &c->prover.cli;
-    const int code = node_home_genesis(cli, c->prover.err, &c->genesis);
+    const int code = node_home_genesis_brief(cli, c->prover.err, &c->genesis);
     c->has_genesis = code == NODE_EXIT_OK;
     const bool is_named =
         c->url != NULL || node_config_count(&cli->config, NODE_OPT_L1_ENDPOINTS) > 0;

@@ -114,7 +114,7 @@ static int genesis_hash(const struct node_cli *cli, FILE *err, struct td_hash *o
     struct node_genesis *g = calloc(1, sizeof *g);
     if (g == NULL)
         return node_cli_fail(cli, err, NODE_EXIT_INTERNAL, "out of memory");
-    const int code = node_home_genesis(cli, err, g);
+    const int code = node_home_genesis_brief(cli, err, g);
     if (code == NODE_EXIT_OK) {
         *out = g->genesis_hash;
         node_genesis_free(g);

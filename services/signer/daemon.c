@@ -258,7 +258,7 @@ int node_signer_daemon(const struct node_cli *cli, FILE *err)
     if (code == NODE_EXIT_OK)
         code = open_log(d);
     if (code == NODE_EXIT_OK) {
-        code = node_home_genesis(cli, err, &d->genesis);
+        code = node_home_genesis_brief(cli, err, &d->genesis);
         d->has_genesis = code == NODE_EXIT_OK;
     }
     if (code == NODE_EXIT_OK)

@@ -2,6 +2,7 @@
 """`tandem init`: one go, any order, and never an empty guard for a key that may have signed.  Also the addresses and
 amounts that other commands take.  Usage: test_init.py TANDEM"""
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -308,6 +309,7 @@ class Guard(Case):
 
     def test_a_large_genesis_is_built_once_and_anew_after_a_change(self):
         ops, cache, path = self.found_alone(), self.folder / "v/genesis.commitment", self.folder / "genesis.json"
+        brief = cache.with_suffix(".brief")
 
         def cached(balance):
             genesis = json.loads(path.read_text())
@@ -320,8 +322,21 @@ class Guard(Case):
         self.assertNotEqual(first[:32], second[:32])
         for damaged in b"", second[:40], bytes(32) + second[32:], first:
             cache.write_bytes(damaged)
+            brief.unlink(missing_ok=True)
             self.assertExit(0, "guard", "show", "--home", "v")
             self.assertEqual(cache.read_bytes(), second)
+        shown, whole = self.assertExit(0, "guard", "show", "--home", "v").stdout, brief.read_bytes()
+        for content in whole, whole[:40], whole[:70] + bytes(32) + whole[102:], whole.replace(b"  ", b" \n"):
+            cache.unlink(missing_ok=True)  # which only a reading of the accounts makes again
+            brief.write_bytes(content)
+            self.assertEqual(self.assertExit(0, "guard", "show", "--home", "v").stdout, shown)
+            self.assertEqual((cache.exists(), brief.read_bytes()), (content != whole, whole))
+        text = (own := self.folder / "v/genesis.json").read_text()
+        before = own.stat()
+        own.write_text(text.replace('"2ether"', '"2other"', 1))
+        os.utime(own, ns=(before.st_atime_ns, before.st_mtime_ns))
+        self.assertExit(78, "guard", "show", "--home", "v", says="2other")
+        own.write_text(text)
         inode = cache.stat().st_ino
         self.start("v", ops, blocks=5)  # a new database compares its state with the commitment
         self.assertEqual(cache.stat().st_ino, inode)
