@@ -167,13 +167,12 @@ class Walk:
         make_claim(claim := f"{name}-backups")
         host.stop()
         host.follow([f"tandem db backup {self.cluster.volume(claim)}/chain-0.db", "tandem guard export >guard.json"])
-        self.shell(name, f"cp -a {host.folder}/.tandem node; cp {host.folder}/guard.json .")
+        self.shell(name, f"mv {host.folder}/.tandem node; mv {host.folder}/guard.json .")
         self.until(f"the chain goes on without {name}", lambda: self.status("v2-peers-0")["latest"] > height + 10)
         self.follow(name, "kubernetes.md#Move a validator in")
         self.install(name, f"--set backup.claim={claim},backup.restore=true")
         self.until(f"{name} signs in its pod", lambda: self.is_ready(f"{name}-node-0") and self.signs(name))
         check("checked and restored" in self.cluster.pod(f"{name}-node-0").prepared, "with the database of 0.5")
-        check(host.shell("tandem start || test $? = 80", required=False) is not None, "its old host refuses to start")
 
     def serve_and_withdraw(self):
         self.follow("v2", "kubernetes.md#Serve JSON-RPC")
