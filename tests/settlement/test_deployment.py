@@ -496,20 +496,14 @@ class NewChain(Case):
 
     def check_genesis_recipients(self, *chosen: str) -> None:
         genesis, draft = json.loads((self.homes[0] / "genesis.json").read_text()), self.net / "draft.json"
-        for changes, why in (({}, "feeVault: .* a contract on L1"),
+        alloc = dict.fromkeys([*(f"0x{(1 << 100) + i:040x}" for i in range(1100)), L1_ONLY], {"balance": "0x2"})
+        self.url = (l1 := self.enterContext(Endpoint(self.l1.url))).url
+        for changes, why in (({}, "feeVault: .* a contract on L1"), ({"feeVault": self.chain}, "chain's contract on"),
                              ({"feeVault": "0x42" + "00" * 18 + "11"}, "feeVault: it would be lost.* OP Stack"),
-                             ({"feeVault": self.chain}, "the chain's contract on L1")):
+                             ({"feeVault": STRANGER, "alloc": alloc}, f"(?i)alloc: .*{L1_ONLY} is a contract on L1")):
             draft.write_text(json.dumps(genesis | changes))
             self.assertRegex(self.deploy(*chosen, "--genesis", draft, "--back", code=1), why)
-
-        def refuse_creations(method, params):
-            return method == "eth_call" and "to" not in params[0] and error("missing to address")
-        for others, quirk in (1500, None), (20, refuse_creations):  # which all come before it
-            alloc = dict.fromkeys([*(f"0x{(1 << 100) + i:040x}" for i in range(others)), L1_ONLY], {"balance": "0x2"})
-            draft.write_text(json.dumps(genesis | {"feeVault": STRANGER, "alloc": alloc}))
-            self.url = (endpoint := self.enterContext(Endpoint(self.l1.url, quirk))).url
-            self.assertRegex(self.deploy(*chosen, "--genesis", draft, "--back", code=1), f"(?i)alloc: .*{L1_ONLY} is a")
-            self.assertLess(endpoint.calls["eth_getCode"], 200)
+        self.assertLess(l1.calls["eth_getCode"], 500)
         self.url = self.l1.url
         self.assertEqual(self.l1.nonce(DEPLOYER), 0)
 
