@@ -493,17 +493,22 @@ static int open_heartbeats(struct crew *crew, struct node_worker *c)
     return NODE_EXIT_OK;
 }
 
+/* The store lists the thread as able to use a card that is lost. */
+static bool is_outdated(const struct worker *w)
+{
+    return w->device.usable && !gpu_is_usable(&w->c->gpu);
+}
+
 /* Takes jobs until it is not needed, or the store fails.  *has_served: the store answered once. */
 static enum td_error serve(struct worker *w, bool *has_served, struct store_error *error)
 {
-    struct node_worker *c = w->c;
     enum td_error err;
     do
         err = store_jobs_enlist(w->jobs, w->name, error);
     while (try_again(w, err, error));
     *has_served = false;
     while (is_needed(w) && (err == TD_OK || err == TD_E_NOTFOUND)) {
-        if (!w->reported || (w->device.usable && !gpu_is_usable(&c->gpu)))
+        if (!w->reported || is_outdated(w))
             report(w, (struct gpu_counts){0});
         do
             err = store_jobs_lease(w->jobs, w->name, prover_now_ms(), w->lease_ms, w->failures_max,
@@ -527,8 +532,7 @@ static enum td_error serve(struct worker *w, bool *has_served, struct store_erro
             await_job(w);
         }
     }
-    /* A thread that was idle when the card was lost must not stay listed as able to use it. */
-    if (w->device.usable && !gpu_is_usable(&c->gpu))
+    if (is_outdated(w)) /* it was idle when the card was lost */
         report(w, (struct gpu_counts){0});
     return err == TD_E_NOTFOUND ? TD_OK : err;
 }
