@@ -22,7 +22,7 @@ from tools.lib.waiting import until
 from tools.lib.wallet import DEV_KEYS, FRIEND, Key
 
 OPTIONS = arguments(__doc__, quick=SWITCH | {"help": "make two transfers, and kill no relayer"})
-# Creation code of a recipient that asks the precompile blake2f for 2^23 rounds, and runs out of native units.
+# Creation code of a recipient that asks the precompile blake2f for 2^23 rounds, more than any gas limit pays for.
 EXHAUSTING = "0x60158060095f395ff3" "630080000060e01b5f525f5f60d55f60095afa0000"
 
 
@@ -116,7 +116,7 @@ class Transfers(unittest.TestCase):
         self.connect()
         self.assertGreater(b.owns(ZERO, b.accounts[7].address), 9999 * ETHER, "funded by a deposit")
         receiver = b.accounts[2].create(b.l2, bytecode("TestReceiver"), b.gateway, a.chain_id, user.address)
-        # The node answers its estimate with an error that Ethereum lacks. It must not hold up those behind it.
+        # The node answers its estimate with an error. It must not hold up those behind it.
         self.transfer("0", "--to", b.accounts[2].create(b.l2, EXHAUSTING), "--message", "0x01")
         sent = [self.transfer(f"{i}ether", "--to", FRIEND) for i in (1, 2)]
         sent.append(self.transfer("30", "--token", a.token, "--to", receiver, "--message", "hello"))
@@ -137,7 +137,7 @@ class Transfers(unittest.TestCase):
 
         relayer = self.a.relay("--listen", self.ops)
         a.await_l1("the failure is logged", lambda: "MessageRefused" in relayer.text())
-        relayer.says("T4051.*native")
+        relayer.says("T4051.*too much gas")
         a.await_l1("and counted", lambda: 'stage="failing"} 2' in page(f"http://{self.ops}/metrics")[1])
         relayer.stop()
         self.assertEqual(relayer.returncode, 0)
