@@ -503,9 +503,8 @@ class NewChain(Case):
                              ({"feeVault": STRANGER, "alloc": alloc}, f"(?i)alloc: .*{L1_ONLY} is a contract on L1")):
             draft.write_text(json.dumps(genesis | changes))
             self.assertRegex(self.deploy(*chosen, "--genesis", draft, "--back", code=1), why)
-        self.assertLess(l1.calls["eth_getCode"], 500)
         self.url = self.l1.url
-        self.assertEqual(self.l1.nonce(DEPLOYER), 0)
+        self.assertEqual((self.l1.nonce(DEPLOYER), l1.calls["eth_getCode"] < 500), (0, True))
 
     def check_a_beneficiary_must_be_able_to_claim(self, home: pathlib.Path, genesis: pathlib.Path) -> None:
         run(TANDEM, "init", "--home", home, "--genesis", genesis)
