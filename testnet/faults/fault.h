@@ -56,6 +56,7 @@ enum testnet_fault_kind {
     "     outage|drop-tx [n1]          it does not answer; it loses what is sent\n"                \
     "     lag 20|lie [n1]              nodes see it 20 blocks late; with another inbox\n"          \
     "     fork|bad-logs [n1]           its blocks have other hashes; deposits other values\n"      \
+    "     lost-logs [n1]               it leaves out every other deposit\n"                        \
     "     pool-full|no-blobs [n1]      it refuses every transaction; blobs\n"                      \
     "     tx-size 300 [n1]             or those of more bytes\n"                                   \
     "     no-forwarder [n1]            it estimates no refund\n"                                   \
@@ -174,7 +175,7 @@ bool testnet_service_fault_parse(struct testnet_fault *f, const char *text);
 #define TESTNET_SERVICE_WORDS "settleK, signerK, daK, prover, fill or relay"
 #define TESTNET_IO_WORDS "error full no-sync"
 bool testnet_io_word(const char *text);
-#define TESTNET_CALL_WORDS "any open read write sync rename unlink accept"
+#define TESTNET_CALL_WORDS "any open read write sync rename unlink accept send"
 /* The default of `span_ms`. */
 #define TESTNET_STALL_MS 500u
 #define TESTNET_STRIKE_MS 5000u

@@ -43,9 +43,7 @@ static const char USAGE[] =
     "  list [--json]\n\n"
     "kill, stop, pause, power, io and busy also take a service: " TESTNET_SERVICE_WORDS ".\n"
     "All but these six, byz and rpc need a network that was started with `up --faults`.\n"
-    "Links carry encrypted streams, so bytes are never dropped: a lost segment stalls its "
-    "direction "
-    "as\nTCP would, and a partition holds what is sent until it ends.";
+    "As in TCP, a lost segment or a partition delays bytes, and drops none.";
 
 struct fault_command {
     struct node_cli cli;

@@ -13,7 +13,8 @@
 static const char *const CALLS[SIMK_SITES] = {
     [SIMK_AT_ONCE] = "",         [SIMK_AT_ANY] = "any",       [SIMK_AT_OPEN] = "open",
     [SIMK_AT_READ] = "read",     [SIMK_AT_WRITE] = "write",   [SIMK_AT_SYNC] = "sync",
-    [SIMK_AT_RENAME] = "rename", [SIMK_AT_UNLINK] = "unlink", [SIMK_AT_ACCEPT] = "accept"};
+    [SIMK_AT_RENAME] = "rename", [SIMK_AT_UNLINK] = "unlink", [SIMK_AT_ACCEPT] = "accept",
+    [SIMK_AT_SEND] = "send"};
 
 const char *testnet_call_name(enum simk_site site)
 {
@@ -47,6 +48,8 @@ const char *testnet_trigger_read(struct testnet_fault *f, const char *call, cons
         return "a call among " TESTNET_CALL_WORDS;
     if (t->site == SIMK_AT_ACCEPT && (file != NULL || (is_io && strcmp(f->word, "error") != 0)))
         return "io = \"error\" and no file with accept";
+    if (t->site == SIMK_AT_SEND && is_io)
+        return "kind = \"power\" with send";
     if (file != NULL &&
         (file[0] == '\0' || strlen(file) >= sizeof t->file || strpbrk(file, "/\"\\\n") != NULL))
         return "a file's name without its folder, such as guard.db or *.db-wal";

@@ -1,6 +1,7 @@
 #include "testnet/gateway/gateway_endpoint.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/core/hex.h"
@@ -152,17 +153,23 @@ static void falsify(json_t *object, const char *key, size_t digit)
             json_sprintf("%.*s%c%s", (int)at, text, text[at] == '1' ? '2' : '1', text + at + 1));
 }
 
-static void falsify_deposits(const json_t *logs)
+static void spoil_deposits(json_t *logs, const struct gateway_rules *rules)
 {
     constexpr size_t VALUE_END = 3u * 2u * L1_ABI_WORD - 1u; /* after the kind and the recipient */
     char requested[TD_HASH_TEXT_BYTES];
     const struct td_hash id = l1_abi_id(&ABI_CHAIN_REQUESTED_EVENT);
     td_hash_print(requested, &id);
-    for (size_t i = 0; i < json_array_size(logs); i++) {
+    for (size_t i = json_array_size(logs); i-- > 0;) {
         json_t *log = json_array_get(logs, i);
-        const char *event = json_string_value(json_array_get(json_object_get(log, "topics"), 0));
-        if (event != NULL && strcmp(event, requested) == 0)
+        const json_t *topics = json_object_get(log, "topics");
+        const char *event = json_string_value(json_array_get(topics, 0));
+        const char *index = json_string_value(json_array_get(topics, 1));
+        if (event == NULL || index == NULL || strcmp(event, requested) != 0)
+            continue;
+        if (rules->bad_logs)
             falsify(log, "data", VALUE_END);
+        if (rules->lost_logs && strtoull(index, NULL, 16) % 2u == 0)
+            (void)json_array_remove(logs, i);
     }
 }
 
@@ -301,8 +308,8 @@ static json_t *answer_logs(struct gateway_call *c)
     if (from < c->view.oldest_block)
         return refuse_pruned(c, from);
     json_t *answer = gateway_call_forward(c);
-    if (rules->bad_logs)
-        falsify_deposits(json_object_get(answer, "result"));
+    if (rules->bad_logs || rules->lost_logs)
+        spoil_deposits(json_object_get(answer, "result"), rules);
     const json_t *excess = json_array_get(json_object_get(answer, "result"), rules->log_results);
     if (rules->log_results == 0 ||
         !testnet_quantity(&first_excess, json_object_get(excess, "blockNumber")))

@@ -35,6 +35,7 @@ static void add_fault(struct gateway_rules *r, const struct testnet_fault *f)
         {"lie", &r->lie, NULL},
         {"fork", &r->fork, NULL},
         {"bad-logs", &r->bad_logs, NULL},
+        {"lost-logs", &r->lost_logs, NULL},
         {"pool-full", &r->pool_full, NULL},
         {"no-blobs", &r->no_blobs, NULL},
         {"no-forwarder", &r->no_forwarder, NULL},

@@ -11,7 +11,7 @@ struct gateway_rules {
     enum gateway_client client;
     bool any; /* false: requests pass unread */
     bool outage, drop_tx, lie, no_base_fee, fee_cap, reprice, stall_finality;
-    bool fork, bad_logs, pool_full, no_blobs, no_forwarder;
+    bool fork, bad_logs, lost_logs, pool_full, no_blobs, no_forwarder;
     uint32_t tx_bytes_max;
     uint32_t gas_gwei;
     uint32_t lag_blocks;      /* of every request */

@@ -2,13 +2,16 @@
  * indexes are whole.  So each node must answer as the others do, and its indexes as its blocks. */
 #include <inttypes.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "chain/batch/archive.h"
 #include "testnet/runner/scenario_run.h"
 
 constexpr uint32_t TIMEOUT_MS = 20'000;
 constexpr size_t QUESTION_BYTES = 256;
-/* Of the newest blocks.  A seed of a swarm stays below all three. */
+/* Of the newest blocks.  A seed of a swarm stays below all four. */
+constexpr uint64_t BATCHES_MAX = 100;
 constexpr uint64_t BLOCKS_MAX = 1000;
 constexpr size_t TRANSACTIONS_MAX = 2000;
 constexpr size_t ACCOUNTS_MAX = 500;
@@ -133,6 +136,56 @@ static bool check_block(struct inquiry *q, size_t *transactions, uint64_t height
     return is_there;
 }
 
+static uint64_t number_in(const json_t *object, const char *key)
+{
+    uint64_t number = 0;
+    (void)testnet_quantity(&number, json_object_get(object, key));
+    return number;
+}
+
+/* Another validator would commit a batch that this node's `tandem settle` cannot. */
+static void check_batches(struct inquiry *q, const char *archive)
+{
+    json_t *batch = ask(q, "tandem_getBatch", "[\"latest\"]");
+    for (uint64_t count = 0; json_is_object(batch) && q->check->good && count < BATCHES_MAX;
+         count++) {
+        const uint64_t number = number_in(batch, "number"), first = number_in(batch, "firstBlock");
+        const bool is_certified = json_is_object(json_object_get(batch, "certificate"));
+        struct td_bytes cert;
+        uint8_t *room = NULL;
+        if (is_certified &&
+            node_archive_cert(archive, number_in(batch, "lastBlock"), &room, &cert) != TD_OK &&
+            !scenario_lacks_block(&q->rpc, first))
+            fail(q, "its certificate is not in data/l1");
+        free(room);
+        json_decref(batch);
+        batch = number > 0 ? ask(q, "tandem_getBatch", "[\"0x%" PRIx64 "\"]", number - 1u) : NULL;
+        if (number > 0 && batch == NULL && !scenario_lacks_block(&q->rpc, first - 1u))
+            fail(q, "it has that batch's blocks, but not the batch");
+        q->compared++;
+    }
+    json_decref(batch);
+}
+
+/* A claim names its withdrawal by the transaction, also after the block is pruned. */
+static void check_withdrawals(struct inquiry *q)
+{
+    json_t *page = ask(q, "tandem_getWithdrawals", "[{\"batch\":\"0x0\",\"index\":\"0x0\"}]");
+    const json_t *listed = json_object_get(page, "withdrawals");
+    for (size_t i = 0; i < json_array_size(listed); i++) {
+        const json_t *one = json_array_get(listed, i);
+        if (json_object_get(one, "transactionHash") == NULL)
+            continue;
+        json_t *found =
+            ask(q, "tandem_getWithdrawal", "[\"%s\",\"0x0\"]", text_in(one, "transactionHash"));
+        if (json_is_null(found))
+            fail(q, "it lists this withdrawal, and does not find it");
+        q->compared += found != NULL;
+        json_decref(found);
+    }
+    json_decref(page);
+}
+
 static void check_node(struct inquiry *q, uint64_t head)
 {
     uint64_t from = head + 1u;
@@ -178,6 +231,10 @@ void scenario_check_answers(struct scenario_run *r, struct scenario_check *c)
         q.logs = json_object();
         q.accounts = json_object();
         check_node(&q, head);
+        char archive[NODE_PATH_BYTES];
+        testnet_path(archive, &r->net, q.node, "data/l1");
+        check_batches(&q, archive);
+        check_withdrawals(&q);
         json_decref(q.accounts);
         json_decref(q.logs);
         json_decref(version);

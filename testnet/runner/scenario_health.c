@@ -20,6 +20,7 @@ static const struct alarm {
     {"T1130", .words = {"evict", "blocked-eviction"}},
     {"T1142", .words = {"endorse"}},
     {"T1150", .liars_cause = true, .words = {"lost-envelope-key", "no-sync"}},
+    {"T1152", .liars_cause = true, .words = {"lost-envelope-key", "lost-guard", "no-sync"}},
     {"T1205", .words = {"flip", "no-sync"}},
     {"T1403", .words = {"fork"}},
     {"T1408", .words = {"bad-logs", "lie"}},

@@ -346,10 +346,13 @@ static void deposit(struct scenario_l1 *l)
 void scenario_l1_look(struct scenario_run *r)
 {
     struct scenario_l1 *l = &r->l1;
-    const uint64_t set = l->set;
+    const uint64_t set = l->set, committed = l->status.committed, scanned = l->scanned;
+    const bool has_committee = r->first == NULL && testnet_has_committee(&r->net);
     if (r->second != NULL)
         scenario_l1_look(r->second);
     look_at_prover(r);
+    if (has_committee)
+        scenario_committee_watch(r);
     if (l1_rpc_head(l->at.rpc, L1_LATEST, &l->at.head) != TD_OK ||
         l->at.head.number <= l->scanned ||
         node_l1_read_status(&l->at, &l->contract, &l->status) != TD_OK || !scan(r))
@@ -361,6 +364,8 @@ void scenario_l1_look(struct scenario_run *r)
         l->set > set)
         l->events[SCENARIO_NEW_SET].fresh = true;
     check_tags(r);
+    if (has_committee)
+        scenario_committee_look(r, committed, scanned + 1u);
     if (r->s.deposits && !r->timeline_over && l->scanned % DEPOSIT_BLOCKS == 0)
         deposit(l);
 }

@@ -246,6 +246,23 @@ static bool take_move(struct scenario_run *r, uint32_t user, const char *line, v
     return true;
 }
 
+static bool take_claim(struct scenario_run *r, uint32_t user, const char *line, void *ctx)
+{
+    struct moves *all = ctx;
+    char to[TD_ADDR_TEXT_BYTES], told[32], paid[TD_WEI_TEXT_BYTES] = "an unknown amount";
+    struct td_addr address;
+    struct td_wei got;
+    if (sscanf(line, "claimed %42s %31s", to, told) != 2 ||
+        td_addr_parse(&address, to, strlen(to)) != TD_OK)
+        return true;
+    if (testnet_rpc_balance(&got, &all->l1, &address, "latest"))
+        td_wei_print(paid, &got);
+    return strcmp(told, paid) == 0 ||
+           scenario_result(all->check, "money", false,
+                           "a claim of line %" PRIu32 " has reported %s wei for %s, and L1 paid %s",
+                           r->s.users[user].line, told, to, paid);
+}
+
 /* The bridge holds what backs the genesis, and what the chains have minted since, less what it has
  * paid of what they have burnt.  The users have been paid, and a filler that paid one of them is
  * repaid in the end.  Others may not have claimed. */
@@ -287,7 +304,7 @@ static bool is_money_right(struct scenario_run *r, struct scenario_check *c)
     testnet_rpc_init_l1(&all.l1, &r->net);
     node_http_client_init(&all.second, "127.0.0.1", (uint16_t)testnet_chains_other_port(&r->net),
                           TIMEOUT_MS);
-    const bool have_arrived = each_line(r, take_move, &all);
+    const bool have_arrived = each_line(r, take_claim, &all) && each_line(r, take_move, &all);
     node_http_client_free(&all.second);
     node_http_client_free(&all.l1);
     return have_arrived && is_bridge_right(r, c, &all);
@@ -347,6 +364,8 @@ void scenario_check_users(struct scenario_run *r)
              expire_orders(r));
     if (money != NULL)
         scenario_check_stake(r);
+    if (testnet_has_committee(&r->net))
+        scenario_check_committee(r, scenario_add_check(r));
     check_receipts(r, scenario_add_check(r));
     struct scenario_check *balances = scenario_add_check(r);
     scenario_check_balances(r, balances);

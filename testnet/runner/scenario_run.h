@@ -8,6 +8,7 @@
  *     scenario_daemons.c   the ends of nodes and services
  *     scenario_user.c   a user's process, whom scenario_money.c and scenario_balances.c check
  *     scenario_stake.c    whether registry and pools hold what they should
+ *     scenario_committee.c  whether a data committee keeps data private, and available
  *     scenario_health.c   whether each node has recovered; scenario_answers.c for what it serves
  *     scenario_signatures.c  what the nodes have signed
  *     scenario_watch.c  what the nodes say meanwhile
@@ -30,7 +31,7 @@
 
 /* Heights compared at the end: a day of one-second blocks. */
 #define SCENARIO_HEIGHTS_MAX 100000u
-#define SCENARIO_CHECKS 23u
+#define SCENARIO_CHECKS 24u
 #define SCENARIO_OUTPUT_BYTES 2048u
 /* A file in a user's home, and a line of its ledger; see scenario_user.c. */
 #define SCENARIO_HEALED "/healed"
@@ -118,6 +119,12 @@ struct scenario_l1 {
     char bad_state[120], bad_tag[120]; /* the first of each; empty: none */
 };
 
+struct scenario_committee {
+    int64_t back_ms[TESTNET_MEMBERS]; /* from when each member counts as working */
+    uint64_t absent_height;           /* the highest block while too few did */
+    char leak[120];                   /* the first; empty: none */
+};
+
 struct scenario_daemons {
     pid_t watched[TESTNET_DAEMONS], reaped[TESTNET_DAEMONS];
     struct testnet_restarts restarts;
@@ -150,6 +157,7 @@ struct scenario_run {
     char folder[NODE_PATH_BYTES]; /* absolute: the file's, from which its paths count */
     struct testnet_virtual_flags virtual;
     struct scenario_l1 l1;
+    struct scenario_committee committee;
     struct node_cli cli;
     FILE *out, *err;
     struct scenario s;
@@ -302,6 +310,13 @@ void scenario_check_durability(const struct scenario_run *r, struct scenario_che
 /* ---- scenario_stake.c */
 /* Adds the check of the first chain's stake. */
 void scenario_check_stake(struct scenario_run *r);
+
+/* ---- scenario_committee.c, for a chain that has one */
+/* Notes which members are at work. */
+void scenario_committee_watch(struct scenario_run *r);
+/* Takes in the commits from that batch on, which L1 has taken from that block on. */
+void scenario_committee_look(struct scenario_run *r, uint64_t from_batch, uint64_t from_block);
+void scenario_check_committee(struct scenario_run *r, struct scenario_check *c);
 
 /* ---- scenario_health.c and scenario_answers.c.  Each fills `c` for one chain. */
 bool scenario_is_healthy(struct scenario_run *r, struct scenario_check *c);

@@ -3,6 +3,7 @@
  *
  *     DIR/users/K/ledger   receipt TRANSACTION HEIGHT BLOCK
  *                          move RECIPIENT accepted|refused
+ *                          claimed RECIPIENT WEI
  *                          served, once it has succeeded after the faults
  *     DIR/users/K/log      the output of its commands
  *     DIR/users/K/healed   the runner makes it when the faults are over */
@@ -37,6 +38,7 @@
 #define RECEIPT_POLLS 10u
 #define FILL_POLLS 120u
 #define LAST_MOVES 16u /* that may follow SCENARIO_MOVES_MAX, once the faults are over */
+#define LAST_ENVELOPES 5u
 #define GWEI UINT64_C(1000000000)
 #define FEE_CAP (100u * GWEI)
 #define GAS_LIMIT 100000u
@@ -55,7 +57,7 @@ struct user {
     FILE *ledger;
     uint32_t count; /* of its payments or moves */
     char withdrawals[SCENARIO_MOVES_MAX + LAST_MOVES]
-                    [TD_HASH_TEXT_BYTES]; /* their transactions; "": refused */
+                    [TD_HASH_TEXT_BYTES]; /* their transactions; "": refused or claimed */
 };
 
 const char *scenario_user_lacks(const struct scenario_user *u, const struct testnet *t)
@@ -311,14 +313,32 @@ static bool await_fill(const struct user *u)
     return is_filled;
 }
 
-/* Claims what L1 has not paid, and returns whether it has paid all in finalized blocks. */
-static bool claim(struct user *u)
+/* A person who is told that a claim has succeeded does not make it again. */
+static void claim_one(struct user *u, uint32_t number)
+{
+    const struct td_addr address = recipient(u, number);
+    char line[128], to[TD_ADDR_TEXT_BYTES];
+    const char *status, *amount;
+    (void)snprintf(line, sizeof line, "bridge claim --no-wait %s", u->withdrawals[number]);
+    json_t *result = run_command(u, any_node(u), line) == NODE_EXIT_OK ? last_result(u) : NULL;
+    if (json_unpack(result, "{s:[{s:s,s:s}]}", "claims", "status", &status, "amount", &amount) ==
+            0 &&
+        strcmp(status, "claimed") == 0) {
+        td_addr_print(to, &address);
+        fprintf(u->ledger, "claimed %s %s\n", to, amount);
+        u->withdrawals[number][0] = '\0';
+    }
+    json_decref(result);
+}
+
+/* Tries the oldest `most` that L1 has not paid.  Returns whether it has paid all in finalized
+ * blocks. */
+static bool claim(struct user *u, uint32_t most)
 {
     struct node_http_client l1;
-    char line[128];
     bool has_all = true;
     testnet_rpc_init_l1(&l1, &u->r->net);
-    for (uint32_t i = 0; i < u->count; i++) {
+    for (uint32_t i = 0; i < u->count && most > 0; i++) {
         const struct td_addr address = recipient(u, i);
         struct td_wei balance;
         if (u->withdrawals[i][0] == '\0' ||
@@ -326,9 +346,10 @@ static bool claim(struct user *u)
              !td_wei_is_zero(&balance)))
             continue;
         has_all = false;
-        (void)snprintf(line, sizeof line, "bridge claim --no-wait %s", u->withdrawals[i]);
-        if (testnet_rpc_balance(&balance, &l1, &address, "latest") && td_wei_is_zero(&balance))
-            (void)run_command(u, any_node(u), line);
+        if (testnet_rpc_balance(&balance, &l1, &address, "latest") && td_wei_is_zero(&balance)) {
+            claim_one(u, i);
+            most--;
+        }
     }
     node_http_client_free(&l1);
     return has_all;
@@ -359,6 +380,10 @@ static void act_once_healed(struct user *u)
     while (!act(u, SCENARIO_MOVES_MAX + LAST_MOVES) ||
            (u->spec->does == SCENARIO_WITHDRAWS_FAST && !await_fill(u)))
         sleep_ms(RETRY_MS);
+    /* Encryption begins with the second epoch, which faults may have put off until now. */
+    for (uint32_t i = 0; i < LAST_ENVELOPES && u->spec->does == SCENARIO_PAYS_ENCRYPTED; i++)
+        while (!pay(u))
+            sleep_ms(RETRY_MS);
     fputs(SCENARIO_SERVED, u->ledger);
 }
 
@@ -409,12 +434,14 @@ int scenario_user_live(const struct scenario_run *r, uint32_t index)
     sleep_ms(u.spec->at_ms);
     while (scenario_now_ms(r) < u.spec->at_ms + u.spec->for_ms) {
         (void)act(&u, SCENARIO_MOVES_MAX);
+        if (u.spec->does == SCENARIO_WITHDRAWS) /* so that claims meet faults too */
+            (void)claim(&u, 1);
         sleep_ms(u.spec->every_ms / 2 + (int64_t)td_rng_below(&u.rng, (uint64_t)u.spec->every_ms));
     }
     act_once_healed(&u);
     const bool claims =
         u.spec->does == SCENARIO_WITHDRAWS || u.spec->does == SCENARIO_WITHDRAWS_FAST;
-    while (claims && !claim(&u))
+    while (claims && !claim(&u, UINT32_MAX))
         sleep_ms(CLAIM_MS);
     return fclose(u.ledger) == 0 ? NODE_EXIT_OK : NODE_EXIT_IO;
 }

@@ -25,6 +25,8 @@ def falsify(call, result):
         return None
     if method == "eth_getTransactionCount" and "pool" in LIES and params[1] == "pending":
         return hex(int(result, 16) + 1)
+    if method == "tandem_getWithdrawal" and "withdrawal" in LIES:
+        return None
     if method == "eth_getLogs" and "logs" in LIES:
         return result[1:]
     for lie, lying, member in (("state", "eth_getBlockByNumber", "stateRoot"),

@@ -110,6 +110,34 @@ class Planted(unittest.TestCase):
                    "--env", f"TANDEM={TANDEM},LIES=logs")
         self.assertRegex(self.said["answers"], "^n1, eth_getLogs .*its blocks")
 
+    def test_a_node_without_a_batch_a_certificate_or_the_index_of_a_withdrawal(self):
+        for files, said in ("batches/*01", "but not the batch"), ("certs/*", "certificate is not in"):
+            self.trips({"answers"}, ROLLUP + PAYS + command("lose", f"rm $TANDEM_HOME/data/l1/{files}", at="end"))
+            self.assertIn(said, self.said["answers"])
+        node = table("node", nodes="n1", program=str(ROOT / "tests/sim/lying_node.py"))
+        self.trips({"answers"}, ROLLUP + node + table("user", does="withdraw", for_="1s", nodes="n0"),
+                   "--env", f"TANDEM={TANDEM},LIES=withdrawal")
+        self.assertIn("does not find it", self.said["answers"])
+
+    def test_a_committee_that_is_passed_over_or_loses_its_data(self):
+        validium = ROLLUP + 'data = "validium"\n'
+        deaf = table("node", options=['da.members=http://127.0.0.1:9', "da.fallback_after=1s"])
+        self.trips({"committee"}, validium + deaf + PAYS)
+        self.assertIn("although a quorum was at work", self.said["committee"])
+        lose = command("lose", "rm -f $TANDEM_TESTNET/l1/da?/data/da/chunks/*", at="end")
+        self.trips({"committee"}, validium + PAYS + lose)
+        self.assertIn("lacks its data", self.said["committee"])
+
+    def test_a_recipient_with_another_amount_than_its_claim_reported(self):
+        tip = ("import os, pathlib, time; from tools.lib.rpc import Client\n"
+               "ledger = pathlib.Path(os.environ['TANDEM_TESTNET'], 'users/0/ledger')\n"
+               "while 'claimed' not in ledger.read_text(): time.sleep(1)\n"
+               "Client(os.environ['L1_RPC_URL'])('anvil_setBalance', '0x05e4' + '00' * 18, '0x1')")
+        (self.dir / "tip.py").write_text(tip)
+        self.trips({"money"}, ROLLUP + table("user", does="withdraw", for_="60s", every="4s")
+                   + command("tip", f"{sys.executable} -B tip.py", at="2s"))
+        self.assertIn("has reported 1000000000000000000 wei", self.said["money"])
+
     def test_a_lost_key_and_a_database_that_is_damaged_at_the_end(self):
         lose = command("lose", "rm $TANDEM_HOME/keys/envelope.key", at="5s")
         damage = command("damage", f"{sys.executable} -m sqlite3 $TANDEM_HOME/data/chain.db "

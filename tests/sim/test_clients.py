@@ -109,6 +109,15 @@ class Crashes(Scenario):
         self.assertEqual((runs, self.log("job").count("running\n")), ([1, 1, 2], 3))
         self.assertLess(loose, 18)
 
+    def test_a_power_cut_at_send_comes_after_a_write_and_the_next_request(self):
+        job = ("import os; from tools.lib.rpc import Client; rpc = Client(os.environ['RPC_URL']); "
+               "rpc('eth_chainId'); print('asked', flush=True); "
+               "os.write(os.open(os.environ['HOME'] + '/note', os.O_CREAT | os.O_WRONLY), b'1'); "
+               "print('wrote', flush=True); rpc('eth_chainId'); print('done')")
+        self.play(ONE + command("job", f'sleep 1; {sys.executable} -Bc "{job}"')
+                  + fault("power", command="job", at="500ms", for_="3s", call="send", file="note", nth=1))
+        self.assertRegex(self.log("job"), "asked\nwrote\n--- run 1 again.*\nasked\nwrote\ndone")
+
     def test_a_fault_recurs_while_a_command_runs_and_its_time_counts_towards_no_timeout(self):
         again = fault("clock", nodes="n0", skew="+1s", for_="2s", every="4s")
         healed = table("expect", metric="command_runs", command="job", op="==", value=1, at="healed", within="1s")

@@ -98,6 +98,9 @@ class Troubles(unittest.TestCase):
                    mistake("small-backlog", 41, 30, "n0"), mistake("no-fee-limit", 72, 30, both),
                    l1("fee-cap", 72, 30, both), l1("gas x10000", 72, 30, both))
 
+    def test_deposits_arrive_although_an_endpoint_leaves_some_out(self):
+        self.reach("1404", SINGLE, *[user("deposit", 1)] * 3, l1("lost-logs", 0, 40, "n0,n1"))
+
     def test_envelopes_lapse_without_their_keys(self):
         self.reach("1152 3503", FOUR, user("pay-encrypted", 24, at="66s"), mistake("empty-account", 66, 8, "n0"),
                    mistake("lost-envelope-key", 82, 120))

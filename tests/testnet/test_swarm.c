@@ -84,7 +84,7 @@ Test(swarm, has_all_of_the_fault_model)
 Test(swarm, has_each_rare_trouble_in_200_seeds)
 {
     const char *words = TESTNET_MISTAKE_WORDS " fork bad-logs pool-full tx-size rot flip garble"
-                                              " newer flood no-blobs no-forwarder";
+                                              " newer flood no-blobs no-forwarder lost-logs";
     char word[TESTNET_FAULT_WORD];
     uint32_t counts[64] = {};
     for (uint64_t seed = 1; seed <= 200; seed++) {

@@ -37,7 +37,9 @@ enum simk_site {
     SIMK_AT_SYNC,
     SIMK_AT_RENAME,
     SIMK_AT_UNLINK,
-    SIMK_AT_ACCEPT, /* of a connection; SIMK_AT_ANY means the calls on files */
+    /* SIMK_AT_ANY means only those above. */
+    SIMK_AT_ACCEPT, /* of a connection */
+    SIMK_AT_SEND,   /* just after the first send over TCP that follows a write to the file */
     SIMK_SITES,
 };
 

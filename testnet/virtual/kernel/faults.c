@@ -113,7 +113,7 @@ static bool can_strike(const struct simk_fault *fault, const struct simk_trigger
     const struct simk_trigger *wanted = &fault->trigger;
     return !fault->has_struck && fault->kind != SIMK_NO_SYNC && fault->kind != SIMK_BUSY &&
            (fault->kind != SIMK_FULL || grows) &&
-           ((wanted->site == SIMK_AT_ANY && at->site != SIMK_AT_ACCEPT) ||
+           ((wanted->site == SIMK_AT_ANY && at->site < SIMK_AT_ACCEPT) ||
             wanted->site == at->site) &&
            names(wanted, at->file);
 }

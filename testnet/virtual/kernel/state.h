@@ -101,6 +101,8 @@ struct simk_process {
     uint64_t last_call, cpu_ns;
     struct simk_streams streams;
     char name[SIMK_NAME_BYTES]; /* such as "tandem start n2" */
+    /* The pattern of the file, other than its log, that it has last written since its last send. */
+    char written[SIMK_FILE_BYTES];
 };
 
 /* A file or folder of the disk, at the index of its inode number. */

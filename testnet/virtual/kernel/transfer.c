@@ -1,9 +1,11 @@
 /* Reading and writing, on files and on streams. */
 #define _GNU_SOURCE
 #include <fcntl.h>
+#include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
 #include "testnet/virtual/kernel/tcp.h"
 
@@ -197,6 +199,8 @@ static long write_file(struct simk_call *c, const struct simk_descriptor *d, siz
         if (failed != 0)
             return failed;
         simk_before_write((int)c->a[0].n, has_offset ? c->a[3].n : -1, len);
+        if (c->a[0].n > STDERR_FILENO)
+            memcpy(simk_process()->written, file->pattern, SIMK_FILE_BYTES);
     }
     const long written = simk_call_pass(c);
     if (written > 0)
@@ -204,6 +208,16 @@ static long write_file(struct simk_call *c, const struct simk_descriptor *d, siz
     if (d->is_synchronous)
         simk_file_synced(d->inode);
     return written;
+}
+
+/* Others now know what the process has done, so whatever it has not synced is missed most. */
+static void fault_after_send(struct simk_call *c)
+{
+    char pattern[SIMK_FILE_BYTES];
+    memcpy(pattern, simk_process()->written, sizeof pattern);
+    simk_process()->written[0] = '\0';
+    if (pattern[0] != '\0')
+        (void)simk_fault_at(c, SIMK_AT_SEND, pattern, false);
 }
 
 long simk_call_write(struct simk_call *c)
@@ -216,5 +230,7 @@ long simk_call_write(struct simk_call *c)
     const long written =
         d.kind == SIMK_STREAM ? transfer(c, &b, EPOLLOUT) : write_file(c, &d, total_len(&b));
     sum_buffers(c, &b, written);
+    if (written > 0 && d.protocol == SIMK_TCP)
+        fault_after_send(c);
     return written;
 }

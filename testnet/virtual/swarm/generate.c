@@ -197,7 +197,7 @@ static void write_network(struct generator *g)
     write_folder(g);
     write_keys(g, "prover = \"mock\"\nfiller = true\nrestart = true\nsettle = \"90s\"\n");
     add_service(g, "fill");
-    g->epoch = below(g, 4) != 0 ? SHORT_EPOCH : 0;
+    g->epoch = below(g, 4) != 0 || mode == HUNT_ENCRYPTED ? SHORT_EPOCH : 0;
     if (g->epoch != 0)
         fprintf(g->out, "epoch = %" PRIu32 "\n", g->epoch);
     choose_validators(g);
@@ -377,6 +377,7 @@ static void write_faults(struct generator *g)
         written += gen_random_faults(g, at_ms, span_ms - at_ms, recipe->faults - written);
     }
     gen_rare_troubles(g, span_ms);
+    gen_routine(g, span_ms);
 }
 
 static uint32_t variation_of(uint64_t seed, uint32_t index)

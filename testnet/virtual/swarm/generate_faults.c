@@ -82,9 +82,10 @@ static void write_kill(struct generator *g)
 
 static void write_power(struct generator *g)
 {
+    static const char *const FORMS[] = {"", "call = \"any\"\n", "call = \"any\"\n",
+                                        "call = \"send\"\n"};
     write_target(g);
-    if (below(g, 4) != 0)
-        fputs("call = \"any\"\n", g->out);
+    fputs(PICK(g, FORMS), g->out);
 }
 
 static void write_io(struct generator *g)

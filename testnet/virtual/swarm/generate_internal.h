@@ -4,6 +4,7 @@
  *     generate_faults.c    random faults, alone and in pairs
  *     generate_spells.c    what lasts through them, and what follows them
  *     generate_rare.c      mistakes of operators, and other troubles that few seeds have
+ *     generate_routine.c   what each daemon and each user meets in every seed
  *     generate_stake.c     pools, reductions and slashing
  *     generate_clients.c   faults of answers, of commands and of users */
 #pragma once
@@ -96,6 +97,10 @@ void gen_ending(struct generator *g, uint32_t end_ms);
 
 void gen_rare_troubles(struct generator *g, uint32_t span_ms);
 void gen_envelope_troubles(struct generator *g, uint32_t at_ms);
+
+/* ---- generate_routine.c */
+
+void gen_routine(struct generator *g, uint32_t span_ms);
 
 /* ---- generate_stake.c */
 

@@ -102,6 +102,17 @@ static void lie(struct generator *g, const char *what, uint32_t at_ms, uint32_t 
     write_restart(g, at_ms + for_ms + 1000u, node);
 }
 
+/* It takes a later deposit to show the gap that an earlier one has left. */
+static void lose_logs(struct generator *g, const char *what, uint32_t at_ms, uint32_t for_ms)
+{
+    for (uint32_t i = 0; i < 2; i++) {
+        fprintf(g->out, "\n[[user]]\ndoes = \"deposit\"\nat = \"%" PRIu32 "ms\"\nfor = \"1s\"\n",
+                at_ms);
+        gen_set(g, "nodes", own_nodes(g));
+    }
+    refuse(g, what, at_ms, for_ms);
+}
+
 /* They are cut off before, so that their pools have something to save. */
 static void rot(struct generator *g, const char *what, uint32_t at_ms, uint32_t for_ms)
 {
@@ -189,6 +200,7 @@ static const struct trouble RARE[] = {
     {"tx-size 300", limit_size, BATCH_MS},
     {"fork", lie, 2u * LONGEST_MS},
     {"bad-logs", lie, 3u * LONGEST_MS},
+    {"lost-logs", lose_logs, 3u * LONGEST_MS},
     {"rot", rot, LONGEST_MS},
     {"flip", flip, SHORT_MS},
     {"full", stop_when_full, LONGEST_MS},

@@ -11,6 +11,7 @@
 #define CATCH_UP_READS 2048u /* and so many reads, after a restart on the way */
 #define FAILING_READS 16u
 #define OUTAGE_MS 180000u
+#define PARTITION_MS 30000u
 #define REORGS_MAX 16u
 
 /* A machine or a daemon is started again and again, and each start meets one failing call. */
@@ -226,6 +227,14 @@ static void write_long_outage(struct generator *g, uint32_t end_ms)
     fprintf(g->out, "what = \"%s\"\n", below(g, 2) == 0 ? "outage" : PICK(g, FAULTS));
 }
 
+/* Both sides fail to connect again and again, and no restart follows that would reset them. */
+static void write_long_partition(struct generator *g, uint32_t end_ms)
+{
+    gen_begin(g, "partition", end_ms - LONGEST_MS, PARTITION_MS);
+    gen_set(g, "nodes", gen_one_of(g, all_nodes(g) & ~g->liars));
+    fputs("to = \"rest\"\n", g->out);
+}
+
 /* Most endings need all other faults to be over, and take a client's node away for long. */
 void gen_ending(struct generator *g, uint32_t end_ms)
 {
@@ -238,8 +247,10 @@ void gen_ending(struct generator *g, uint32_t end_ms)
         return;
     else if (choice >= 3 && mode == HUNT_ENCRYPTED && g->epoch != 0)
         gen_envelope_troubles(g, end_ms + QUIET_MS);
-    else if (choice < 3 && absent != 0)
+    else if (choice < (mode == HUNT_PRUNE ? 1u : 3u) && absent != 0)
         write_bare_quorum(g, end_ms, gen_one_of(g, absent));
     else if (choice == 3 || choice == 4 || mode == HUNT_SINGLE || mode == HUNT_PRUNE)
         write_lost_chain(g, end_ms);
+    else
+        write_long_partition(g, end_ms);
 }
