@@ -255,7 +255,7 @@ static int run_command(const struct user *u, uint32_t node, const char *line)
 }
 
 /* A command that got no answer is run again, which must continue it and not repeat it.  If its node
- * has pruned what it needs, the user turns to its first node. */
+ * has pruned what it needs, or begun after that, the user turns to its first node. */
 static bool run_with_retries(struct user *u, const char *line)
 {
     char error[ERROR_BYTES];
@@ -263,7 +263,7 @@ static bool run_with_retries(struct user *u, const char *line)
     int code;
     while ((code = run_command(u, node, line)) != NODE_EXIT_OK && code != NODE_EXIT_CHECK_FAILED) {
         read_result(error, sizeof error, u, "error");
-        if (strstr(error, "pruned") != NULL)
+        if (strstr(error, "pruned") != NULL || strstr(error, "has no receipt") != NULL)
             node = (uint32_t)__builtin_ctzll(u->spec->nodes);
         sleep_ms(RETRY_MS);
     }
