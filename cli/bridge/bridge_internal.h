@@ -150,8 +150,8 @@ bool bridge_check_recipient_there(struct l1_session *s, const struct td_addr *ch
 bool bridge_check_asset(struct l1_session *s, const struct td_addr *token,
                         const struct td_addr *to);
 /* Unless --trust-recipient is given, ends the command if `to` is a contract at `source` or on L1,
- * and none `there`; either may be NULL for lack of a node.  With `ether`, also if it is a contract
- * there that refuses so much from the bridge. */
+ * and no trusted node shows one `there`; either may be NULL for lack of a node.  With `ether`, also
+ * if it is a contract there that refuses so much from the bridge. */
 bool bridge_check_contract(struct l1_session *s, struct l1_rpc *source, struct l1_rpc *there,
                            const struct td_addr *to, const struct td_wei *ether);
 /* s->l2 if it answers now, else NULL. */
@@ -178,6 +178,9 @@ bool bridge_token_deposit_fee(struct l1_session *s, struct td_wei *out);
 
 /* Whether the word of every node that the command uses counts. */
 bool bridge_trusts_nodes(const struct l1_session *s);
+/* L1 knows no hashes of L2, so a remote node could answer with another of the sender's messages.
+ * With such a node this fails, unless --to is absent or the sender itself. */
+bool bridge_check_redirect_by_hash(struct l1_session *s);
 /* Puts `status`, or unless it is sure "unconfirmed", with `status` as `nodeSays`. */
 void bridge_put_outcome(json_t *report, bool is_sure, const char *status);
 __attribute__((format(printf, 3, 4))) void bridge_say_outcome(struct l1_session *s, bool is_sure,
@@ -210,6 +213,10 @@ struct bridge_sent {
 
 /* Reads an answer of tandem_getTransfer; false, without a complaint, if it is malformed. */
 bool bridge_sent_read(struct bridge_sent *out, const json_t *answer);
+/* *confirmed once L1 has settled m's batch.  If that lacks m, `method` has answered falsely.  It
+ * overwrites s->calldata. */
+bool bridge_confirm_message(struct l1_session *s, const struct abi_message *m, const char *method,
+                            bool *confirmed);
 /* Sets t->confirmed once L1 has settled the batch of the session's chain.  Fails unless the
  * answer's proof shows t->terms at that place. */
 bool bridge_sent_confirm(struct l1_session *s, struct bridge_sent *t,

@@ -58,9 +58,11 @@ static bool take_order(struct l1_session *s, struct claim *c, const json_t *answ
         return false;
     const struct td_hash id = node_order_id(&c->order);
     c->escrow = node_order_escrow(&c->advance, &id);
-    /* Anybody can fill an order of their own invention, in a token without worth. */
+    /* Anybody can fill an order of their own invention, in a token without worth, and withdraw
+     * dust to its escrow. */
     const bool is_its = td_addr_eq(&c->escrow, paid) && c->order.source == s->chain_id &&
-                        td_addr_eq(&c->order.token, &c->asset.token);
+                        td_addr_eq(&c->order.token, &c->asset.token) &&
+                        td_wei_cmp(&c->order.amount, &c->value) == 0;
     return (is_its || session_bad_answer(s, METHOD)) &&
            (c->listed != NULL || bridge_need_pinned(s, NODE_PINNED_ADVANCE, s->l1, "L1"));
 }
@@ -155,14 +157,20 @@ static struct abi_entry entry_to_abi(const struct exec_inbox_op *op)
     return entry;
 }
 
-static struct l1_call call_of(struct l1_session *s, const struct claim *c)
+static struct abi_message message_of(const struct l1_session *s, const struct claim *c)
 {
-    static const struct td_wei NO_LIMIT = {{UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX}};
     struct abi_message m = c->message.abi;
-    struct td_writer w;
     m.chain_id = s->chain_id;
     m.batch = c->batch;
     m.index = c->index;
+    return m;
+}
+
+static struct l1_call call_of(struct l1_session *s, const struct claim *c)
+{
+    static const struct td_wei NO_LIMIT = {{UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX}};
+    const struct abi_message m = message_of(s, c);
+    struct td_writer w;
     td_writer_init(&w, s->calldata, sizeof s->calldata);
     if (c->entry != NULL && c->redirects)
         abi_bridge_claim_failed_to(&w, m, entry_to_abi(&c->entry->op), c->to);
@@ -384,12 +392,21 @@ static bool skip_order(struct l1_session *s, struct claim *c, const char *why)
 static bool attempt(struct l1_session *s, struct claim *c)
 {
     char name[41], digest[TD_HASH_TEXT_BYTES], why[L1_REVERT_TEXT_BYTES];
-    struct session_step step = {.name = name, .call = call_of(s, c)};
+    const struct abi_message m = message_of(s, c);
     struct l1_estimate trial = {.result = L1_ESTIMATE_OK};
     struct td_hash hash;
-    bool started = false;
+    bool started = false, confirmed = true;
+    /* Of a claimed message, an escrow checks only the place. */
+    if (c->has_order && !bridge_confirm_message(s, &m, METHOD, &confirmed))
+        return false;
+    struct session_step step = {.name = name, .call = call_of(s, c)};
     if (!check_no_hidden_order(s, c) || !try_out(s, c, &step.call, &trial) || c->awaited[0] != '\0')
         return s->code == NODE_EXIT_OK;
+    if (!confirmed) { /* it was settled between the two questions */
+        snprintf(c->awaited, sizeof c->awaited, "L1 to show the messages of batch %" PRIu64,
+                 c->batch);
+        return true;
+    }
     td_keccak256(&hash, step.call.data.ptr, step.call.data.len);
     td_hash_print(digest, &hash);
     snprintf(name, sizeof name, "%s %.8s", c->entry != NULL ? "refund" : "claim", digest + 2);
@@ -658,7 +675,8 @@ bool bridge_claim(struct l1_session *s)
                             "\"%.80s\" is not a transaction's hash: 0x and 64 hex digits", tx);
     if (tx != NULL && bridge_options(s)->token != NULL)
         return session_fail(s, NODE_EXIT_USAGE, "--token is for a claim without a hash");
-    if (!session_need_contract(s) || !session_need_node(s) ||
+    if ((tx != NULL && !bridge_check_redirect_by_hash(s)) || !session_need_contract(s) ||
+        !session_need_node(s) ||
         !session_begin(s, "claim %s %s", tx != NULL ? tx : "",
                        bridge_options(s)->token != NULL ? bridge_options(s)->token : ""))
         return false;

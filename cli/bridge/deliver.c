@@ -424,8 +424,8 @@ static bool run(struct l1_session *s, struct route *r)
     if (o->destination_rpc == NULL)
         return session_fail(s, NODE_EXIT_USAGE,
                             "no node of the destination is named\nAdd --destination-rpc URL");
-    if (!session_address_option(s, "--to", o->to, &to) || !session_need_contract(s) ||
-        !session_need_node(s) ||
+    if (!session_address_option(s, "--to", o->to, &to) || !bridge_check_redirect_by_hash(s) ||
+        !session_need_contract(s) || !session_need_node(s) ||
         !bridge_open_destination(s, &r->destination.rpc, &r->destination.id) ||
         !bridge_find_chain(s, r->destination.id, "--destination-rpc", &r->destination.contract) ||
         !session_call(s, s->l1, &s->contract, abi_bridge_l2_bridge(&r->l2_bridge)))

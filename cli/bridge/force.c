@@ -162,9 +162,8 @@ static bool force_call(struct l1_session *s)
         return false;
     session_say(s, "forcing a call of %s with %s from the sender's balance on L2", to, value);
     return session_started(s, &(struct session_step){.name = NAME}, &started) &&
-           (started || td_wei_is_zero(&call.value) || bridge_node_if_any(s) == nullptr
-                ? s->code == NODE_EXIT_OK
-                : bridge_check_contract(s, s->l1, s->l2, &call.to, nullptr)) &&
+           (started || td_wei_is_zero(&call.value) ||
+            bridge_check_contract(s, s->l1, bridge_node_if_any(s), &call.to, nullptr)) &&
            bridge_submit_call(s, NAME, &call, started);
 }
 

@@ -9,6 +9,17 @@ bool bridge_trusts_nodes(const struct l1_session *s)
     return session_trusts(s, s->o->rpc) && session_trusts(s, bridge_options(s)->destination_rpc);
 }
 
+bool bridge_check_redirect_by_hash(struct l1_session *s)
+{
+    struct td_addr to;
+    return session_address_option(s, "--to", bridge_options(s)->to, &to) &&
+           (td_addr_eq(&to, &s->account) || bridge_trusts_nodes(s) ||
+            session_fail(s, NODE_EXIT_USAGE,
+                         "a remote node could choose which of your payments --to redirects\n"
+                         "Leave out --to and pass the money on, or add --trust-nodes if the node "
+                         "is your own"));
+}
+
 void bridge_put_outcome(json_t *report, bool is_sure, const char *status)
 {
     session_put_text(report, "status", is_sure ? status : "unconfirmed");

@@ -139,7 +139,8 @@ static bool check_to(struct l1_session *s, enum bridge_recipient kind,
                 (kind == BRIDGE_ON_L1 ? node_loss_on_l1 : node_loss_on_l2)(&loss, &chain, to);
     /* A deposit of ether comes from the sender's own account, which an existing twin credits. */
     if (!lost && node_loss_at_twin(&loss, &chain.l1.l2_bridge, token, to))
-        lost = kind != BRIDGE_OF_DEPOSIT || !td_addr_is_zero(token) || !has_code(node, to);
+        lost = kind != BRIDGE_OF_DEPOSIT || !td_addr_is_zero(token) || !bridge_trusts_nodes(s) ||
+               !has_code(node, to);
     loss.advice = OWNED;
     return refuse_if_lost(s, lost, &loss) && check_not_pool(s, to);
 }
@@ -195,6 +196,8 @@ bool bridge_check_contract(struct l1_session *s, struct l1_rpc *source, struct l
     bool is_here, is_there;
     if (s->o->trust_recipient || td_addr_eq(to, &s->account))
         return s->code == NODE_EXIT_OK;
+    if (there != s->l1 && !bridge_trusts_nodes(s))
+        there = NULL;
     if (s->code != NODE_EXIT_OK || !is_contract(s, source, to, &is_here) ||
         (!is_here && source != s->l1 && there != s->l1 && !is_contract(s, s->l1, to, &is_here)) ||
         !is_contract(s, is_here || ether != NULL ? there : NULL, to, &is_there))
@@ -218,7 +221,7 @@ bool bridge_check_contract(struct l1_session *s, struct l1_rpc *source, struct l
                         "owner has that address there too, add --trust-recipient",
                         shown,
                         there != NULL ? "has no code where it arrives"
-                                      : "no node shows it where it arrives");
+                                      : "no trusted node shows it where it arrives");
 }
 
 bool bridge_check_delivery(struct l1_session *s, const struct td_addr *l2_bridge,
@@ -238,7 +241,13 @@ bool bridge_check_call(struct l1_session *s, const struct td_addr *to, bool has_
                                       .code = last_code};
     struct node_loss_chain chain;
     struct node_loss loss;
+    /* A remote node could pretend that the twin exists. */
+    const bool doubts_twin = has_value && !bridge_trusts_nodes(s);
     return read_chain(s, &s->chain, &state, &chain) &&
-           refuse_if_lost(s, node_loss_of_call(&loss, &chain, to, has_value, data), &loss) &&
+           refuse_if_lost(s,
+                          node_loss_of_call(&loss, &chain, to, has_value, data) ||
+                              (doubts_twin && node_loss_at_twin(&loss, &chain.l1.l2_bridge,
+                                                                &(struct td_addr){}, to)),
+                          &loss) &&
            (!has_value || check_not_pool(s, to));
 }

@@ -50,13 +50,24 @@ static enum td_error ask_hub(struct l1_session *s, const struct td_addr *hub,
     return err;
 }
 
+bool bridge_confirm_message(struct l1_session *s, const struct abi_message *m, const char *method,
+                            bool *confirmed)
+{
+    struct td_addr hub;
+    bool settled;
+    if (!session_call(s, s->l1, &s->contract, abi_bridge_message_hub(&hub)))
+        return false;
+    while (ask_hub(s, &hub, m, &settled, confirmed) != TD_OK)
+        if (!session_retry(s, s->l1))
+            return false;
+    return *confirmed || !settled || session_bad_answer(s, method);
+}
+
 bool bridge_sent_confirm(struct l1_session *s, struct bridge_sent *t,
                          const struct td_addr *l2_bridge, const json_t *answer)
 {
     struct abi_message *m = &t->proof.abi;
     struct node_transfer proven;
-    struct td_addr hub;
-    bool settled;
     if (!json_is_object(json_object_get(answer, "proof"))) /* its batch has not ended */
         return !session_is(answer, "stage", "finalized") || session_bad_answer(s, METHOD);
     if (!bridge_message_read(&t->proof, answer) || !node_transfer_read(&proven, m->payload) ||
@@ -65,10 +76,5 @@ bool bridge_sent_confirm(struct l1_session *s, struct bridge_sent *t,
     m->chain_id = s->chain_id;
     m->sender = *l2_bridge;
     t->terms = proven;
-    if (!session_call(s, s->l1, &s->contract, abi_bridge_message_hub(&hub)))
-        return false;
-    while (ask_hub(s, &hub, m, &settled, &t->confirmed) != TD_OK)
-        if (!session_retry(s, s->l1))
-            return false;
-    return t->confirmed || !settled || session_bad_answer(s, METHOD);
+    return bridge_confirm_message(s, m, METHOD, &t->confirmed);
 }

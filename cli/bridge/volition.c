@@ -1,17 +1,28 @@
 /* `tandem volition`: between an ordinary balance on L2 and its off-chain twin. */
 #include "executor/volition.h"
 
+#include "base/core/assert.h"
 #include "chain/twin/twin.h"
 #include "cli/bridge/bridge_internal.h"
 #include "l1/calls/committee.h"
 
 #define MOVE "move"
 
+/* Init code that follows PUSH20 of ether's twin.  It pays its value into the twin, passes the
+ * credit to its sender, and reverts unless that is answered, as it is not by an address without
+ * code. */
+static const char PAY_IF_CREATED[] = "5f5f5f5f34855af1"               /* a = call(twin, value) */
+                                     "63a9059cbb5f523360205234604052" /* transfer(caller, value) */
+                                     "5f5f6044601c5f865af1"           /* b = call(twin, that) */
+                                     "163d02603f575f5ffd5b"; /* require(a && b && returndatasize) */
+#define PUSH20 0x73
+
 struct move {
     struct bridge_asset asset;
     struct td_wei amount;
     struct node_twin twin;
     bool started; /* an earlier run has signed the last step */
+    bool creates; /* `data` is init code */
     uint8_t data[L1_ABI_SELECTOR + 2u * L1_ABI_WORD];
     struct td_writer w; /* of `data` */
 };
@@ -108,10 +119,12 @@ static bool begin(struct l1_session *s, struct move *m, const char *direction)
 
 static bool call_twin(struct l1_session *s, const struct move *m, struct td_wei value)
 {
-    struct session_step step = {
-        .name = MOVE,
-        .on_l2 = true,
-        .call = {.to = m->twin.address, .value = value, .data = td_bytes_of(m->data, m->w.len)}};
+    struct session_step step = {.name = MOVE,
+                                .on_l2 = true,
+                                .call = {.to = m->twin.address,
+                                         .create = m->creates,
+                                         .value = value,
+                                         .data = td_bytes_of(m->data, m->w.len)}};
     if (!session_send(s, &step))
         return false;
     bridge_executed(s, &step);
@@ -164,13 +177,28 @@ static bool prepare_deposit(struct l1_session *s, const struct move *m)
            (ether || bridge_approve(s, true, &m->asset.token, &m->twin.address, &m->amount));
 }
 
+/* A remote node could pretend that the twin exists, so the payment itself checks that. */
+static void guard_payment(struct move *m)
+{
+    const size_t len = sizeof PAY_IF_CREATED / 2u;
+    td_put_u8(&m->w, PUSH20);
+    td_put_addr(&m->w, &m->twin.address);
+    const enum td_error decoded =
+        td_hex_decode_fixed(td_put_space(&m->w, len), len, TD_HEX_BARE, PAY_IF_CREATED, 2u * len);
+    TD_ASSERT(decoded == TD_OK);
+    m->creates = true;
+}
+
 bool bridge_volition_in(struct l1_session *s)
 {
     struct move m = {.started = false};
     if (!begin(s, &m, "into") || !(m.started || prepare_deposit(s, &m)))
         return false;
-    if (td_addr_is_zero(&m.asset.token))
+    if (td_addr_is_zero(&m.asset.token)) {
+        if (!bridge_trusts_nodes(s))
+            guard_payment(&m);
         return call_twin(s, &m, m.amount);
+    }
     abi_twin_deposit_for(&m.w, s->account, m.amount);
     return call_twin(s, &m, td_wei_of_u64(0));
 }

@@ -17,6 +17,7 @@ from tests.lib.proofs import CALLDATA, end_epoch, finalize
 from tests.lib.two_chains import Pair
 from tests.lib.walk import arguments, network, play
 from tools.lib.abi import ETHER, ZERO, calldata, encode
+from tools.lib.ports import free_address
 from tools.lib.server import Server
 
 OPTIONS = arguments(__doc__)
@@ -290,7 +291,7 @@ class Walk(unittest.TestCase):
         with self.code_on_l1(self.token, "0x"):
             self.refuses("has no code where it arrives", "withdraw", *to)
         self.refuses("has no code where it arrives", "transfer", *to, *self.across)
-        self.refuses("no node shows it", "transfer", *to, *self.across[:2])
+        self.refuses("no trusted node shows it", "transfer", *to, *self.across[:2])
         self.refuses("the chain's contract on L1", "transfer", "1gwei", "--to", b.chain, "--no-wait", *self.across)
         passed("a contract is paid only where it exists and takes the money, or on the sender's word")
 
@@ -353,6 +354,9 @@ class Walk(unittest.TestCase):
         self.several = {command: [self.other.run("bridge", command, "1gwei", "--to", stranger(byte), "--no-wait",
                                                  *more)["l2Transaction"] for byte in (0xd1, 0xd2)]
                         for command, *more in (["withdraw"], ["transfer", *self.across])}
+        self.invented = Order(a.chain_id, self.l1_id, self.user.address, ZERO, 100 * ETHER, self.user.address, 0, 0, 0)
+        self.dust = self.other.run("bridge", "withdraw", "1wei", "--to", a.l1.address(
+            self.advance, "escrowOf(bytes32)", self.invented.id))["l2Transaction"]
         finalize(a, end_epoch(a))
         early = self.bridge("claim", self.plain, "--no-wait")["claims"][0]
         self.assertRegex(early["waitingFor"], "fillBy, .* UTC")
@@ -409,6 +413,41 @@ class Walk(unittest.TestCase):
         self.assertEqual(claim(self.filler, self.filled_withdrawal, "--to", stranger(0xf1)), [ETHER])
         self.assertEqual(a.l1.balance(stranger(0xf1)), ETHER)
         passed("claim pays whoever is due, also out of the escrow")
+
+    def invented_orders(self) -> None:
+        a, order = self.a, self.invented
+        dust, paid = (a.l2("tandem_getWithdrawal", tx) for tx in (self.dust, self.plain))
+        dust["order"] = paid["order"] | {"amount": hex(order.amount), "recipient": order.recipient, "fee": "0x0",
+                                         "fillBy": "0x0", "salt": "0x" + "00" * 32}
+        payload = dust["proof"]["payload"][:-64] + f"{order.amount:064x}"
+        at_a_claimed_place = dust | {"batch": paid["batch"], "index": paid["index"], "amount": hex(order.amount),
+                                     "proof": paid["proof"] | {"payload": payload}}
+        for lie in dust, at_a_claimed_place:
+            self.refuses("makes no sense", "claim", self.dust, code=69,
+                         rpc=self.node_that_says("tandem_getWithdrawal", lie))
+        passed("an order is collected only with its whole amount in a message that L1 has")
+
+    def remote_redirects(self) -> None:
+        a = self.a
+        node, flags = self.remote(a.l2), ("--contract", a.chain, "--to")
+        for words in ("claim", self.standard), ("deliver", self.filled_transfer, *self.across[2:]):
+            self.refuses("which of your payments", *words, *flags, stranger(0xe2), code=64, rpc=node)
+        for more in (self.user.address,), (stranger(0xe2), "--trust-nodes"):
+            a.start("bridge", "claim", self.standard, *self.user.flags(), "--rpc", node, *flags, *more).result()
+        passed("a remote node does not choose what is redirected")
+
+    def unknown_code(self) -> None:
+        a, safe = self.a, stranger(0xc2)
+        pretends = self.remote(a.l2, lambda method, _: method == "eth_getCode" and {"result": "0x" + "60" * 99})
+        flags = *self.filler.flags(), "--contract", a.chain, "--no-wait", "--gas-limit", "50000", "--rpc"
+        force, deposit = ("force", "--value", "1gwei", *flags), ("bridge", "deposit", "1gwei", *flags)
+        silent, twin = f"http://{free_address()}", a.l2("tandem_getTwin", ZERO)["address"]
+        with self.code_on_l1(safe, REVERTS):
+            for words, node, to in ((force, silent, safe), (force, pretends, safe), (deposit, pretends, safe),
+                                    (force, pretends, twin), (deposit, pretends, twin)):
+                self.assertIn("would be lost", a.start(*words, node, "--to", to).result(1)["error"])
+            a.start(*force, silent, "--to", safe, "--trust-recipient").result()
+        passed("a request pays a contract or a twin only if a trusted node shows it")
 
     def one_for_each_hash(self) -> None:
         a, b = self.a, self.b
@@ -585,4 +624,4 @@ if __name__ == "__main__":
              walk.recipients, walk.stored_and_not_sent, walk.filled, walk.unfilled, walk.claims, walk.one_for_each_hash,
              walk.deliveries, walk.false_deliveries, walk.token_returns, walk.remote_nodes, walk.false_sources,
              walk.other_ways, walk.invented_reverts, walk.false_fees, walk.false_prices, walk.false_decimals,
-             walk.rebasing)
+             walk.rebasing, walk.invented_orders, walk.remote_redirects, walk.unknown_code)

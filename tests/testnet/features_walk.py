@@ -9,6 +9,7 @@ from tests.lib.balances import check_balances
 from tests.lib.bridge import Books, collect, new_user
 from tests.lib.committee import attesters, volition
 from tests.lib.counted import check, expect, passed
+from tests.lib.endpoint import Endpoint
 from tests.lib.governance import govern
 from tests.lib.network import ALL_SETTLE, EPOCH, FINALITY_S, NODES, PROVER
 from tests.lib.package import Project
@@ -48,6 +49,23 @@ class Walk:
         check(net.protocol() == 4 and "takes pairing proofs" in net.run_at(0, "l1", "verify").text(),
               "the chain has raised to version 4, and its target follows the capacity that the timelock set")
 
+    def through_a_remote_node(self, amount: str, quirk=None):
+        node = self.net.enter_context(Endpoint(self.net.l2.url, quirk))
+        remote = node.url.replace("127.0.0.1", "node.localhost")  # a command does not know it as loopback
+        return self.net.start("volition", "in", amount, *self.user.flags(), "--contract", self.net.chain, "--rpc",
+                              remote)
+
+    def pretended_twin(self) -> None:
+        l2, twin = self.net.l2, self.net.l2("tandem_getTwin", ZERO)["address"]
+
+        def pretends(method, params):
+            if method == "eth_estimateGas":
+                return {"result": hex(300_000)}
+            if method == "eth_call" and twin in str(params).lower():
+                return {"result": "0x" + "00" * 32}
+        self.through_a_remote_node("1gwei", pretends).result(1)
+        check(l2.balance(twin) == 0, "no ether went to a twin that a remote node only pretended")
+
     def package(self):
         net = self.net
         self.script = net.enter_context(self.project.start("features.mjs", net.folder / "logs", RPC=net.l2, L1=net.l1,
@@ -65,7 +83,8 @@ class Walk:
 
     def twin(self):
         net, twin = self.net, self.net.l2("tandem_getTwin", ZERO)["address"]
-        self.user.run("volition", "in", "3ether")
+        self.user.run("volition", "in", "2ether")
+        self.through_a_remote_node("1ether").result()
         self.user.send(net.l2, twin, "transfer(address,uint256)", PAYEE, ETHER)
         check([net.l2.balance(who, token=twin) for who in (self.user.address, PAYEE)] == [2 * ETHER, ETHER],
               "`tandem volition` moved ether to its twin, which paid off chain")
@@ -169,8 +188,9 @@ def main():
     options = arguments(__doc__, "tandem", "wrap_vectors")
     with network(options, proves=False) as net:
         walk = Walk(net, options.wrap_vectors)
-        play(walk.begin, walk.package, walk.program, walk.twin, walk.envelopes, walk.explorer, walk.wallets,
-             walk.exits, walk.wrap, walk.audit, walk.restart, walk.budget, after_each=lambda: walk.books.check())
+        play(walk.begin, walk.pretended_twin, walk.package, walk.program, walk.twin, walk.envelopes,
+             walk.explorer, walk.wallets, walk.exits, walk.wrap, walk.audit, walk.restart, walk.budget,
+             after_each=lambda: walk.books.check())
 
 
 if __name__ == "__main__":

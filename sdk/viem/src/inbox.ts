@@ -13,10 +13,17 @@ import {
   size,
   zeroAddress,
 } from "viem";
-import { getBalance, getCode, getTransactionCount, readContract } from "viem/actions";
+import { getBalance, getTransactionCount, readContract } from "viem/actions";
 import { type BridgeClient, type ChainClient, getContracts, hasOwnNode } from "./contracts.js";
 import { TandemError } from "./errors.js";
-import { type RecipientOptions, checkCall, checkExistsThere, checkNotForeign, checkOwned } from "./loss.js";
+import {
+  type RecipientOptions,
+  checkCall,
+  checkExistsThere,
+  checkNotForeign,
+  checkOwned,
+  isKnownToExist,
+} from "./loss.js";
 import { checkEscape } from "./risks.js";
 import { rpc } from "./rpc.js";
 import { type Call, type SendOptions, MAX_FEE, accountOf, estimate, isContract, recipientOf, sendFor } from "./send.js";
@@ -169,7 +176,7 @@ export async function deposit(client: BridgeClient, parameters: DepositParameter
     to = await recipientOf(l1, parameters.to);
   await checkNotToken(client, token, to);
   // A deposit of ether comes from the sender's own account, which an existing twin credits.
-  if (isToken(token) || (isAddressEqual(to, twinOf(zeroAddress).address) && !(await getCode(client, { address: to }))))
+  if (isToken(token) || (isAddressEqual(to, twinOf(zeroAddress).address) && !(await isKnownToExist(client, to))))
     await checkNotTwin(client, token, to);
   checkOwned(contracts, to);
   const checkRecipient = gas === undefined ? checkRecipientOnL2 : checkNotForeign;
@@ -197,7 +204,7 @@ export async function forceAs(client: BridgeClient, parameters: ForcedCall, same
   await checkCall(client, parameters);
   const { to, value = 0n, data = "0x", gas = await l2Gas(client, parameters, false) } = parameters,
     options = { ...parameters, sameAs };
-  if (value && parameters.gas === undefined) await checkExistsThere(client.l1, client, parameters);
+  if (value) await checkExistsThere(client.l1, client, parameters);
   const packed = encodePacked(["uint256", "bool", "bytes"], [value, false, data]);
   return submit(client, Kind.spend, gas, { to, data: packed }, options);
 }

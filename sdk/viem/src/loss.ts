@@ -2,7 +2,7 @@
 import { type Address, type Hex, decodeFunctionData, erc20Abi, isAddress, isAddressEqual, zeroAddress } from "viem";
 import { getCode } from "viem/actions";
 import { l2BridgeAbi, reservedAddresses, systemBridgeAbi } from "./abi.js";
-import { type BridgeClient, type ChainClient, type Contracts, SYSTEM_BRIDGE, getContracts } from "./contracts.js";
+import { type BridgeClient, type ChainClient, type Contracts, SYSTEM_BRIDGE, getContracts, isTrusted } from "./contracts.js";
 import { RiskError, TandemError, ifUnanswered } from "./errors.js";
 import { checkNotPool } from "./pools.js";
 import { rpc } from "./rpc.js";
@@ -118,6 +118,7 @@ export async function checkCall(
   if (exit && exit.functionName === "withdraw") return checkOwned(contracts, exit.args[0], true);
   if (value) refuse(to, (reserved?.kind === "KEEPS" || reserved?.kind === "SYSTEM") && reserved.name);
   const twin = isAddressEqual(to, twinOf(zeroAddress).address) && "ether's off-chain twin";
+  if (value && !isTrusted(client)) refuse(to, twin && `${twin}, which only a remote node says exists`);
   if (value) await refuseWithoutCode(to, reserved?.name ?? twin);
   if (value && contracts && !secret) await checkNotPool(client as BridgeClient, to);
   if (value && data === "0x") checkNotOwnContract(contracts, to, false);
@@ -135,15 +136,21 @@ export async function checkCall(
   refuse(payee, isTwin && !isAddressEqual(payee, to) && "an off-chain twin");
 }
 
+/** Whether a trusted node shows code there. */
+export async function isKnownToExist(client: ChainClient, address: Address): Promise<boolean> {
+  return isTrusted(client) && getCode(client, { address }).then(Boolean, () => false);
+}
+
 /** A contract's address need not be its owner's on another chain. `target` is asked only about a contract. */
 export async function checkExistsThere(
   source: ChainClient,
   target: ChainClient,
   { to, trustRecipient }: RecipientOptions,
 ): Promise<void> {
-  if (to && !trustRecipient && (await isContract(source, to)) && !(await getCode(target, { address: to }))) {
+  if (to && !trustRecipient && (await isContract(source, to)) && !(await isKnownToExist(target, to))) {
     throw new RiskError(
-      `It would be lost: ${to} is a contract on ${source.chain.name}, and has no code on ${target.chain.name}.`,
+      `It would be lost: ${to} is a contract on ${source.chain.name}, ` +
+        `and no trusted node shows it on ${target.chain.name}.`,
       "its owner has that address there too",
       "trustRecipient",
     );

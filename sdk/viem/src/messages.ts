@@ -1,10 +1,11 @@
 // A message's way to L1, which withdrawals, refunds and transfers share.
-import { type Address, type ContractFunctionArgs, type Hash, toHex } from "viem";
+import { type Address, type ContractFunctionArgs, type Hash, isAddressEqual, toHex } from "viem";
 import { getBlock, readContract } from "viem/actions";
 import { type bridgeAbi, messageHubAbi } from "./abi.js";
-import { type BridgeClient, type ChainClient, getContracts, getCouncil } from "./contracts.js";
+import { type BridgeClient, type ChainClient, getContracts, getCouncil, isTrusted } from "./contracts.js";
 import { TandemError } from "./errors.js";
 import { type RpcMessage, type RpcOrder, type RpcPlace, rpc } from "./rpc.js";
+import { accountOf } from "./send.js";
 
 /** A transaction on L2 and which of its messages, by default the first; or a place in a batch. */
 export type MessageId = { hash: Hash; index?: number } | { batch: number; index: number };
@@ -35,6 +36,16 @@ export const hashOf = (id: MessageId): Hash | undefined => ("batch" in id ? unde
 export function checkPlace(id: MessageId, { batch, index }: RpcPlace): void {
   if ("batch" in id && (Number(batch) !== Number(id.batch) || Number(index) !== Number(id.index)))
     throw new TandemError("The node shows another message than the one at that place. Use another node.");
+}
+
+/** L1 knows no hashes of L2, so a remote node could answer with another message of the account that `signs`. */
+export function checkRedirect(client: ChainClient, id: MessageId & { redirectTo?: Address }, signs: ChainClient): void {
+  const { redirectTo } = id;
+  if (!redirectTo || !hashOf(id) || isTrusted(client) || isAddressEqual(redirectTo, accountOf(signs).address)) return;
+  throw new TandemError(
+    "A remote node could choose which of your payments is redirected. Name it by `batch` and `index`, " +
+      "after you have checked its status under that name, or connect with `trusted: true` if the node is your own.",
+  );
 }
 
 export function proofOf({ proof }: { proof?: MessageProof }): MessageProof {
@@ -90,8 +101,9 @@ export async function messageStatus(
     readContract(l1, { ...chain, functionName: "status" }),
     payoutBlock(client, ether),
   ]);
+  // The place that is signed is the one that is checked and reported, whatever the node's proof names.
   const proof = raw
-    ? { ...raw, chainId: BigInt(raw.chainId), batch, index: BigInt(raw.index), path: raw.path as never }
+    ? { ...raw, chainId: BigInt(client.chain.id), batch, index: BigInt(message.index), path: raw.path as never }
     : undefined;
   const common = { batch: Number(batch), index: Number(message.index), proof, blocked, isLowerBound: false };
   if (batch < status.finalized) return { ...common, stage: "settled", secondsLeft: 0 };

@@ -6,11 +6,14 @@ import {
   type Hash,
   type Hex,
   InvalidInputRpcError,
+  concat,
   encodeAbiParameters,
   encodeFunctionData,
   encodePacked,
   erc20Abi,
   getAbiItem,
+  getCreate2Address,
+  getCreateAddress,
   isAddressEqual,
   keccak256,
   toHex,
@@ -67,6 +70,13 @@ const searched = new WeakMap<ChainClient, Map<string, boolean>>(),
 
 function orderIdOf(order: Order): Hash {
   return keccak256(encodeAbiParameters(getAbiItem({ abi: advanceAbi, name: "fill" }).inputs, [order]));
+}
+
+/** It commits to every member of the order. L1 may lack Advance yet, so its clone (ERC-1167) is derived here. */
+export function escrowOf(advance: Address, id: Hash): Address {
+  const template = getCreateAddress({ from: advance, nonce: 1n }),
+    bytecode = concat(["0x3d602d80600a3d3981f3363d3d373d3d3d363d73", template, "0x5af43d82803e903d91602b57fd5bf3"]);
+  return getCreate2Address({ from: advance, salt: id, bytecode });
 }
 
 /** What a transfer to Advance carries. */

@@ -21,6 +21,8 @@ import { type Noting, type Routed, isShown, once, unreported } from "./unreporte
 import { afterOwnWrites, inTurn, lagOf, recall, remember, sleep } from "./writes.js";
 
 export type Call = { to: Address; data?: Hex; value?: bigint };
+/** Without `to`, it is a creation. */
+type Sendable = Partial<Call>;
 export type StepName =
   | "bridge creation"
   | "twin creation"
@@ -89,7 +91,7 @@ export async function recipientOf(source: ChainClient, to?: Address): Promise<Ad
 export async function estimate(
   client: ChainClient,
   account: Address,
-  { to, data, value }: Call,
+  { to, data, value }: Sendable,
   funded = false,
 ): Promise<bigint> {
   const stateOverride = funded ? [{ address: account, balance: value ?? 0n }] : undefined;
@@ -158,7 +160,7 @@ function telling(account: Account, tell: (hash: Hash, transaction: TransactionSe
 export async function sendNow(
   client: ChainClient,
   name: StepName,
-  call: Call,
+  call: Sendable,
   options: SendOptions & Noting,
   spareGas = 0n,
 ): Promise<Hash> {
@@ -221,7 +223,12 @@ export async function sendNow(
 }
 
 /** Returns the hash under which it has succeeded. A browser wallet orders its transactions itself. */
-export function send(client: ChainClient, name: StepName, call: Call, options: SendOptions & Routed): Promise<Hash> {
+export function send(
+  client: ChainClient,
+  name: StepName,
+  call: Sendable,
+  options: SendOptions & Routed,
+): Promise<Hash> {
   const { type, address } = accountOf(client),
     work = () => once(client, address, name, options, (options) => sendNow(client, name, call, options));
   return type === "local" ? inTurn(client, "sender", address, work) : work();

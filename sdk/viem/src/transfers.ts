@@ -20,6 +20,7 @@ import {
   type MessageStatus,
   checkPlace,
   checkProof,
+  checkRedirect,
   hashOf,
   messageStatus,
   paramsOf,
@@ -170,7 +171,7 @@ async function standardStatus(
   if (stage !== "settled") return { ...status, stage, isLowerBound: true };
   // The node may have answered before the batch ended.
   if (!status.proof) return { ...status, stage: "proven", isLowerBound: true };
-  await checkProof(client, { ...status.proof, index: BigInt(message.index) });
+  await checkProof(client, status.proof);
   const { bridge, l2Bridge } = await getContracts(client),
     total = BigInt(message.total),
     deadline = BigInt(message.deadline);
@@ -257,6 +258,7 @@ export async function relayTransfer(client: BridgeClient, parameters: TransferId
 export async function deliverTransfer(client: BridgeClient, parameters: TransferId & ClaimOptions): Promise<Hash> {
   const { l2Bridge } = await getContracts(client),
     { destination, redirectTo } = parameters;
+  checkRedirect(client, parameters, destination);
   const status = await getTransferStatus(client, { ...parameters, repayment: true }),
     proof = proofOf(status);
   await checkNotToken(client, status.token, redirectTo);

@@ -1,8 +1,8 @@
 // Off-chain twins. Tokens are named by their address on L2 here, since any token can have a twin.
-import { type Address, type Hash, encodeFunctionData, erc20Abi, zeroAddress } from "viem";
+import { type Address, type Hash, type Hex, concat, encodeFunctionData, erc20Abi, zeroAddress } from "viem";
 import { getCode } from "viem/actions";
 import { twinAbi } from "./abi.js";
-import type { ChainClient } from "./contracts.js";
+import { type ChainClient, isTrusted } from "./contracts.js";
 import { TandemError } from "./errors.js";
 import { rpc } from "./rpc.js";
 import { type SendOptions, accountOf, send } from "./send.js";
@@ -44,6 +44,20 @@ async function openTwin(client: ChainClient, token: Address = zeroAddress) {
   return twinOf(token);
 }
 
+/**
+ * Init code that pays its value into ether's twin, passes the credit to its sender, and reverts unless that is
+ * answered. So it loses nothing if a remote node only pretends that the twin exists.
+ */
+const payIfCreated = (twin: Address): Hex =>
+  concat([
+    "0x73", // PUSH20
+    twin,
+    "0x5f5f5f5f34855af1", // a = call(twin, value)
+    "0x63a9059cbb5f523360205234604052", // transfer(caller, value)
+    "0x5f5f6044601c5f865af1", // b = call(twin, that)
+    "0x163d02603f575f5ffd5b", // require(a && b && returndatasize)
+  ]);
+
 /** Into the twin, which its first user creates. A twin has no forced exit. */
 export async function moveOffChain(client: ChainClient, parameters: Asset & SendOptions & TokenOptions): Promise<Hash> {
   const { token, amount } = parameters,
@@ -63,7 +77,10 @@ export async function moveOffChain(client: ChainClient, parameters: Asset & Send
     });
   });
   const options = { ...parameters, route: "off" };
-  if (!isToken(token)) return send(client, "move", { to: address, value: amount }, options);
+  if (!isToken(token)) {
+    const call = isTrusted(client) ? { to: address } : { data: payIfCreated(address) };
+    return send(client, "move", { ...call, value: amount }, options);
+  }
   const data = encodeFunctionData({ abi: twinAbi, args: [accountOf(client).address, amount] });
   return sendWithAllowance(client, "move", { to: address, data }, { token, amount }, options);
 }

@@ -20,6 +20,7 @@ import {
   type MessageStatus,
   checkPlace,
   checkProof,
+  checkRedirect,
   hashOf,
   messageStatus,
   paramsOf,
@@ -30,6 +31,7 @@ import {
   type OrderStatus,
   type RepaymentOptions,
   asHearsay,
+  escrowOf,
   forRecipient,
   prepareOrder,
   readOrder,
@@ -171,7 +173,11 @@ export async function claimStatus(client: BridgeClient, message: RpcMessage, tok
   if (stage !== "settled") return { ...status, stage };
   const args = [BigInt(client.chain.id), BigInt(message.batch), BigInt(message.index)] as const;
   const spent = await readContract(client.l1, { ...(await getContracts(client)).bridge, functionName: "spent", args });
-  if (spent) await checkProof(client, { ...proofOf(status), index: args[2] });
+  // A user chooses what to redirect by this status, so a remote node's is checked before the claim too.
+  if (spent || !isTrusted(client)) {
+    if (!spent && !status.proof) return { ...status, stage: "proven", isLowerBound: true };
+    await checkProof(client, proofOf(status));
+  }
   return spent ? { ...status, stage: "claimed", blocked: undefined } : { ...status, stage: "claimable" };
 }
 
@@ -182,15 +188,12 @@ async function withOrder(
   order: OrderStatus,
 ): Promise<WithdrawalStatus> {
   const { l1 } = client,
-    { advance, bridge } = await getContracts(client),
+    { bridge } = await getContracts(client),
     common = { ...status, to: order.recipient, amount: order.arrives, order };
   if (status.stage !== "claimable" && status.stage !== "claimed") return common;
   // While a filler can still come, nobody can collect.
   if (order.stage === "open") return { ...common, stage: "proven", secondsLeft: order.secondsLeft };
   if (status.stage === "claimable") return common;
-  // The escrow's address commits to every member of the order.
-  if (!isAddressEqual(status.to, await readContract(l1, { ...advance, functionName: "escrowOf", args: [order.id] })))
-    throw new TandemError("The node shows an order that is not this withdrawal's. Use another node.");
   // Both in one block, since the escrow is also empty before the claim.
   const blockNumber = await getBlockNumber(l1, { cacheTime: 0 }),
     args = [order.source, BigInt(status.batch), BigInt(status.index)] as const;
@@ -244,8 +247,13 @@ export async function shownWithdrawal(client: BridgeClient, id: WithdrawalId): P
   checkPayload(status);
   if (!message.order) return status;
   const order = await readOrder(client, client.l1, message.order);
-  // Anybody can fill an order of their own invention, in a token without worth.
-  if (!isAddressEqual(order.token, token) || order.source !== BigInt(client.chain.id))
+  // Anybody can fill an order of their own invention, in a token without worth, and withdraw dust to its escrow.
+  if (
+    !isAddressEqual(status.to, escrowOf((await getContracts(client)).advance.address, order.id)) ||
+    !isAddressEqual(order.token, token) ||
+    order.amount !== status.amount ||
+    order.source !== BigInt(client.chain.id)
+  )
     throw new TandemError("The node shows an order that is not this withdrawal's. Use another node.");
   return forRecipient(await withOrder(client, status, order), id);
 }
@@ -298,6 +306,7 @@ async function payOut(client: BridgeClient, status: WithdrawalStatus, options: C
 
 /** A fast withdrawal is collected, as by `collectOrder`. */
 export async function claimWithdrawal(client: BridgeClient, parameters: MessageId & ClaimOptions): Promise<Hash> {
+  checkRedirect(client, parameters, client.l1);
   return payOut(client, await shownWithdrawal(client, parameters), parameters);
 }
 
@@ -305,6 +314,7 @@ export async function claimWithdrawal(client: BridgeClient, parameters: MessageI
 export async function collectOrder(client: BridgeClient, parameters: MessageId & CollectOptions): Promise<Hash> {
   if (parameters.limit !== undefined && !parameters.redirectTo)
     throw new TandemError("A limit needs redirectTo, which can be your own address.");
+  checkRedirect(client, parameters, client.l1);
   const status = await shownWithdrawal(client, parameters);
   if (!status.order) throw new TandemError("That is a standard withdrawal, not an order. Use claimWithdrawal.");
   return payOut(client, status, parameters);

@@ -231,9 +231,9 @@ for (const withdraw of [client.withdraw, client.forceWithdrawal])
   await assert.rejects(withdraw({ amount, to: ownOnL1 }), /refuses ether/);
 const wallet = { amount: 1n, to: someone() },
   onSource = withCode(client, wallet.to, "0x00");
-await assert.rejects(onSource.withdraw(wallet), /has no code on/);
-await assert.rejects(onSource.transferToChain({ ...wallet, destination }), /has no code on/);
-await assert.rejects(withCode(client, ownOnL1, "0x").deposit({ ...wallet, to: ownOnL1 }), /has no code on/);
+await assert.rejects(onSource.withdraw(wallet), /no trusted node shows/);
+await assert.rejects(onSource.transferToChain({ ...wallet, destination }), /no trusted node shows/);
+await assert.rejects(withCode(client, ownOnL1, "0x").deposit({ ...wallet, to: ownOnL1 }), /no trusted node shows/);
 assert.equal(await client.getTransactionCount(client.account), nonce);
 await onSource.withdraw({ ...wallet, trustRecipient: true });
 await withCode(client, wallet.to, `0xef0100${own.slice(2)}`).withdraw(wallet);

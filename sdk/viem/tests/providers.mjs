@@ -273,6 +273,15 @@ async function tellsARetryFromAnotherPayment() {
   await client.moveOnChain({ amount: 2n });
 }
 
+async function movesEtherThroughARemoteNode() {
+  const { address } = await client.getTwin({}),
+    held = () => client.readContract({ address, abi: erc20Abi, functionName: "balanceOf", args: [account.address] }),
+    before = await held(),
+    hash = await (await remote()).moveOffChain({ amount: 5n });
+  assert.deepEqual([(await client.getTransaction({ hash })).to, await held()], [null, before + 5n]);
+  await client.moveOnChain({ amount: 5n });
+}
+
 async function checksADepositWithGas() {
   const codeless = behind(({ method }) => (method === "eth_getCode" ? "0x" : undefined)).extend(tandemActions({ l1 })),
     deposit = { amount: 1n, gas: 100_000n };
@@ -315,6 +324,7 @@ if (own) {
   await paysAfterARefusal();
   await doubtsARemoteNode();
   await tellsARetryFromAnotherPayment();
+  await movesEtherThroughARemoteNode();
   await checksADepositWithGas();
   await refusesAnotherTokensTwin();
   await refusesATokenThatRebases();

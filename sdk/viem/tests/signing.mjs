@@ -2,8 +2,22 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { AlreadySentError, connect, fetchChain } from "@tandem/viem";
-import { createWalletClient, http, pad, parseTransaction, serializeTransaction, toFunctionSelector, toHex } from "viem";
+import { AlreadySentError, connect, fetchChain, tandemActions } from "@tandem/viem";
+import {
+  createWalletClient,
+  encodeAbiParameters,
+  encodePacked,
+  getCreate2Address,
+  getCreateAddress,
+  http,
+  keccak256,
+  pad,
+  parseTransaction,
+  serializeTransaction,
+  toFunctionSelector,
+  toHex,
+  zeroAddress,
+} from "viem";
 import { generatePrivateKey, privateKeyToAccount } from "viem/accounts";
 
 const ID = 271828,
@@ -16,9 +30,12 @@ const ID = 271828,
   signedFor = [];
 let named = 1,
   stalled = false,
-  l1Signs = false;
+  l1Signs = false,
+  quirk;
 
 function answer(path, method, [first] = []) {
+  const told = quirk?.(method, first?.data?.slice(0, 10) ?? first, path);
+  if (told) return told;
   if (["status()", "rules()", "frozen()"].map(toFunctionSelector).includes(first?.data))
     return "0x" + "00".repeat(1024);
   if (path === "/l1" && method === "eth_call")
@@ -129,6 +146,66 @@ async function redirectsToNoContractOfL2Alone() {
   await assert.rejects(client.claimWithdrawal({ ...claim, trustRecipient: true }), /not served/);
 }
 
+async function letsNoRemoteNodeChooseARedirect() {
+  const client = await connect({ rpc, contract, l1Rpc, account }),
+    claim = { hash: pad("0x1"), redirectTo: to, trustRecipient: true, destination: client };
+  for (const action of [client.claimWithdrawal, client.collectOrder, client.deliverTransfer])
+    await assert.rejects(action(claim), /which of your payments/);
+  for (const allowed of [{ redirectTo: account.address }, { batch: 0, index: 0 }])
+    await assert.rejects(client.claimWithdrawal({ ...claim, ...allowed }), /not served/);
+}
+
+async function paysOnlyCodeThatATrustedNodeShows() {
+  const safe = "0x" + "5a".repeat(20),
+    payment = { value: 1n, amount: 1n, gas: 50_000n, maxFee: 2n ** 200n };
+  quirk = (_, first) => ({ [safe]: "0x60", [toFunctionSelector("chainOf(address)")]: pad("0x0") })[first];
+  const client = await connect({ rpc, contract, l1Rpc, account }),
+    { chain } = await connect({ rpc: own }),
+    alone = createWalletClient({ account, chain, transport: http(`${own}/down`) }).extend(tandemActions(client));
+  for (const action of [alone.forceCall, client.forceCall])
+    await assert.rejects(action({ ...payment, to: safe }), { option: "trustRecipient" });
+  await assert.rejects(alone.forceCall({ ...payment, to: safe, trustRecipient: true }), /not served/);
+  const { address: twin } = await client.getTwin({});
+  for (const action of [client.forceCall, client.deposit])
+    await assert.rejects(action({ ...payment, to: twin }), /off-chain twin/);
+  quirk = undefined;
+}
+
+async function tiesAnOrderToItsMessage() {
+  const client = await connect({ rpc, contract, l1Rpc, account }),
+    { advance } = await client.getContracts(),
+    { inputs } = advance.abi.find(({ name }) => name === "fill"),
+    terms = { source: ID, destination: 1, sender: to, token: zeroAddress, recipient: to, fee: 0, fillBy: 0 },
+    order = { ...terms, amount: 100, salt: pad("0x1") },
+    elsewhere = { ...proof, chainId: "0x5", index: "0x7" },
+    template = getCreateAddress({ from: advance.address, nonce: 1n }).slice(2),
+    escrow = getCreate2Address({
+      from: advance.address,
+      salt: keccak256(encodeAbiParameters(inputs, [order])),
+      bytecode: `0x3d602d80600a3d3981f3363d3d373d3d3d363d73${template}5af43d82803e903d91602b57fd5bf3`,
+    });
+  function status(payee, amount, calls = {}) {
+    const payload = encodePacked(["uint8", "address", "uint256"], [0, payee, amount]),
+      message = { ...place, to: payee, amount: toHex(amount), proof: { ...elsewhere, payload }, order },
+      results = Object.entries({ "orders(bytes32)": "0x" + "00".repeat(64), ...calls });
+    quirk = (method, first) =>
+      ({ tandem_getWithdrawal: message, eth_getBlockByNumber: { number: "0x1", timestamp: "0x1" } })[method] ??
+      results.find(([name]) => toFunctionSelector(name) === first)?.[1];
+    return client.getWithdrawalStatus({ batch: 0, index: 0 });
+  }
+  await assert.rejects(status(escrow, 1n), /not this withdrawal's/);
+  await assert.rejects(status(to, 100n), /not this withdrawal's/);
+  const shown = await status(escrow, 100n);
+  assert.deepEqual([shown.amount, shown.proof.chainId, shown.proof.index], [100n, BigInt(ID), 0n]);
+  const settled = {
+    "status()": "0x" + pad("0x1").slice(2).repeat(32),
+    "spent(uint64,uint64,uint64)": pad("0x0"),
+    "contains(uint64,uint64,uint64,address,bytes,bytes32[16])": pad("0x0"),
+  };
+  await assert.rejects(status(escrow, 100n, settled), /L1 has another message/);
+  quirk = undefined;
+}
+
 async function paysOnceByEitherLayer() {
   l1Signs = true;
   const client = await connect({ rpc: own, l1Rpc, account }),
@@ -154,6 +231,9 @@ await signsForAConfirmedId();
 await forcesNothingThatCanNeverRun();
 await saysThatAListBeginsAtASnapshot();
 await redirectsToNoContractOfL2Alone();
+await letsNoRemoteNodeChooseARedirect();
+await paysOnlyCodeThatATrustedNodeShows();
+await tiesAnOrderToItsMessage();
 await paysOnceByEitherLayer();
 server.close();
 server.closeAllConnections();
