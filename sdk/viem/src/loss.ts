@@ -2,7 +2,14 @@
 import { type Address, type Hex, decodeFunctionData, erc20Abi, isAddress, isAddressEqual, zeroAddress } from "viem";
 import { getCode } from "viem/actions";
 import { l2BridgeAbi, reservedAddresses, systemBridgeAbi } from "./abi.js";
-import { type BridgeClient, type ChainClient, type Contracts, SYSTEM_BRIDGE, getContracts, isTrusted } from "./contracts.js";
+import {
+  type BridgeClient,
+  type ChainClient,
+  type Contracts,
+  SYSTEM_BRIDGE,
+  getContracts,
+  isTrusted,
+} from "./contracts.js";
 import { RiskError, TandemError, ifUnanswered } from "./errors.js";
 import { checkNotPool } from "./pools.js";
 import { rpc } from "./rpc.js";
