@@ -9,7 +9,6 @@
 #include "common/keys/keystore.h"
 #include "l1/calls/committee.h"
 #include "l1/data/chunks.h"
-#include "settlement/client/scan.h"
 #include "testnet/network/daemons.h"
 #include "testnet/runner/scenario_run.h"
 #include "testnet/services/committee.h"
@@ -27,12 +26,11 @@ struct attestation {
 /* The caller frees *out unless this returns false. */
 static bool read_commits(struct l1_logs *out, struct scenario_l1 *l, uint64_t from)
 {
-    static const struct l1_abi_entry *const EVENTS[] = {&ABI_CHAIN_DATA_ATTESTED_EVENT,
-                                                        &ABI_CHAIN_OFF_CHAIN_RECORDED_EVENT, NULL};
-    struct l1_scan scan;
-    l1_scan_init(&scan, l->at.rpc, &l->contract, EVENTS);
-    return l1_rpc_logs_of(l->at.rpc, &l->contract, from, l->at.head.number, &scan.filter, out) ==
-           TD_OK;
+    const struct l1_log_filter filter = {
+        .event_count = 2,
+        .events = {l1_abi_id(&ABI_CHAIN_DATA_ATTESTED_EVENT),
+                   l1_abi_id(&ABI_CHAIN_OFF_CHAIN_RECORDED_EVENT)}};
+    return l1_rpc_logs_of(l->at.rpc, &l->contract, from, l->at.head.number, &filter, out) == TD_OK;
 }
 
 static bool next_attestation(struct attestation *out, struct l1_logs *events)
