@@ -400,6 +400,11 @@ int node_home_check_owner(const struct node_cli *cli, FILE *err, const struct td
     struct node_key_file account;
     node_cli_path(path, cli, NODE_OPT_L1_KEYSTORE, NODE_L1_KEY_FILE);
     node_home_key_look(&account, path);
+    if (account.unnamed && node_config_text(&cli->config, NODE_OPT_L1_KEYSTORE)[0] != '\0') {
+        const int code = node_home_l1_key(cli, err, &account);
+        if (code != NODE_EXIT_OK)
+            return code;
+    }
     if (td_addr_is_zero(owner) || (validator != NULL && td_addr_eq(owner, validator)) ||
         (account.readable && td_addr_eq(owner, &account.addr)))
         return node_cli_fail(cli, err, NODE_EXIT_USAGE,

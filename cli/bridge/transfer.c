@@ -12,6 +12,8 @@
 /* Of an order: its filler loses the fill if the transfer goes back. */
 #define LIFETIME_FAST_S (UINT64_C(365) * 86400u)
 #define LIFETIME_MAX_S (UINT64_C(3650) * 86400u)
+/* Only a development chain settles this soon, and tests let its transfers expire. */
+#define DEVELOPMENT_DELAY_MAX_S 60u
 #define TIMEOUT_MS 15000u
 
 struct transfer {
@@ -133,6 +135,19 @@ static bool check_route(struct l1_session *s, const struct transfer *t)
     return (announced && exists) || session_refused(s, "the " NAME, reason);
 }
 
+static bool check_lifetime(struct l1_session *s, const struct transfer *t)
+{
+    struct abi_rules rules;
+    return bridge_options(s)->valid_for == NULL ||
+           (session_call(s, s->l1, &s->chain, abi_chain_rules(&rules)) &&
+            (t->lifetime_s > rules.finality_delay ||
+             rules.finality_delay <= DEVELOPMENT_DELAY_MAX_S ||
+             session_fail(s, NODE_EXIT_USAGE,
+                          "--valid-for: it would expire before it can be delivered, since this "
+                          "chain settles %" PRIu32 " seconds after a proof",
+                          rules.finality_delay)));
+}
+
 static void warn_of_recipient(struct l1_session *s, const struct transfer *t)
 {
     struct l1_head head;
@@ -150,7 +165,7 @@ static bool prepare(struct l1_session *s, const struct transfer *t)
 {
     struct td_wei have;
     /* With a message, a transfer to an address without code comes back. */
-    if (!check_destination(s, t) || !check_route(s, t) ||
+    if (!check_destination(s, t) || !check_route(s, t) || !check_lifetime(s, t) ||
         (t->message_len == 0 && !bridge_check_contract(s, s->l2, t->there, &t->to, NULL)) ||
         !bridge_balance_on_l2(s, &t->asset, &have) ||
         !bridge_asset_covers(s, &t->asset, "L2", &have, &t->amount)) {

@@ -9,6 +9,7 @@
 
 #include "cli/bridge/bridge.h"
 #include "cli/governance/governance_internal.h"
+#include "cli/session/due.h"
 #include "consensus/validators.h"
 #include "home/home.h"
 #include "l1/calls/payers.h"
@@ -233,8 +234,9 @@ static bool collect(struct rewards *r, uint64_t set, size_t member)
     td_writer_init(&w, r->s->calldata, sizeof r->s->calldata);
     abi_rewards_collect(&w, r->s->chain_id, td_wei_of_u64(set), td_wei_of_u64(member));
     step.call.data = td_bytes_of(r->s->calldata, w.len);
-    return session_try(r->s, &step) && (!step.refused || l1_revert_is(step.reason, "NothingOwed") ||
-                                        session_refused(r->s, name, step.reason));
+    return session_try_due(r->s, &step) &&
+           (!step.refused || l1_revert_is(step.reason, "NothingOwed") ||
+            session_refused(r->s, name, step.reason));
 }
 
 static bool visit_set(struct rewards *r, struct td_wei *sum, uint64_t set, bool collecting)

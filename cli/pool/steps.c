@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "cli/pool/pool_internal.h"
+#include "cli/session/due.h"
 #include "executor/u256.h"
 #include "l1/calls/eras.h"
 
@@ -22,7 +23,7 @@ static bool has(const struct td_wei *amount)
 static bool send(struct pool *p, const char *name, struct l1_call call)
 {
     struct session_step step = {.name = name, .preparatory = true, .call = call};
-    if (!session_try(p->s, &step))
+    if (!session_try_due(p->s, &step))
         return false;
     p->s->cold.has_more |= !step.refused;
     return true;

@@ -212,7 +212,9 @@ bool session_check_other_way(struct l1_session *s, const char *payment, const ch
     char *kept = read_journal_at(s, path);
     if (kept == NULL)
         return false;
-    snprintf(text, sizeof text, " %.*s ", (int)RUN_LETTERS, kept);
+    /* The paying step's name begins with the payment's first word, and an approval's does not. */
+    snprintf(text, sizeof text, " %.*s %.*s", (int)RUN_LETTERS, kept, (int)strcspn(payment, " "),
+             payment);
     find_newest(hash, kept, text);
     free(kept);
     return hash[0] == '\0' ||

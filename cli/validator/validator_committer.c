@@ -6,16 +6,16 @@
 #include "common/exit_codes.h"
 #include "home/argument.h"
 
-/* The one that `tandem settle` sends from; zero if that takes a password to find out. */
-static struct td_addr home_account(const struct node_cli *cli)
+/* The one that `tandem settle` sends from, or zero if the home has none.  It may take a login. */
+static int home_account(const struct validator_command *v, struct td_addr *out)
 {
-    char path[NODE_PATH_BYTES];
+    const struct node_cli *cli = &v->l1.prover.cli;
     struct node_key_file key = {.readable = false};
-    if (node_config_text(&cli->config, NODE_OPT_L1_KEYSTORE)[0] != '\0') {
-        node_cli_path(path, cli, NODE_OPT_L1_KEYSTORE, "");
-        node_home_key_look(&key, path);
-    }
-    return key.readable ? key.addr : (struct td_addr){};
+    const int code = node_config_text(&cli->config, NODE_OPT_L1_KEYSTORE)[0] != '\0'
+                         ? node_home_l1_key(cli, v->l1.prover.err, &key)
+                         : NODE_EXIT_OK;
+    *out = key.readable ? key.addr : (struct td_addr){};
+    return code;
 }
 
 enum td_error validator_read_committer(const struct validator_command *v,
@@ -33,8 +33,9 @@ int validator_find_unnamed(struct validator_command *v)
 {
     struct td_addr named;
     const int code = validator_check(v, validator_read_committer(v, &v->key.addr, &named));
-    if (td_addr_is_zero(&named) && !td_addr_is_zero(&v->payers.list[0].refunds) && !v->is_successor)
-        v->unnamed = home_account(&v->l1.prover.cli);
+    if (code == NODE_EXIT_OK && td_addr_is_zero(&named) &&
+        !td_addr_is_zero(&v->payers.list[0].refunds) && !v->is_successor)
+        return home_account(v, &v->unnamed);
     return code;
 }
 
@@ -75,9 +76,9 @@ int validator_name_committer(struct validator_command *v)
     char text[TD_ADDR_TEXT_BYTES];
     const struct node_cli *cli = &v->l1.prover.cli;
     const char *refusal = NULL;
-    struct td_addr account = home_account(cli), named;
-    int code = NODE_EXIT_OK;
-    if (cli->word_count > 0 || td_addr_is_zero(&account))
+    struct td_addr account = {}, named;
+    int code = cli->word_count > 0 ? NODE_EXIT_OK : home_account(v, &account);
+    if (code == NODE_EXIT_OK && td_addr_is_zero(&account))
         code = node_cli_address(cli, v->l1.prover.err, "ADDRESS",
                                 cli->word_count > 0 ? cli->words[0] : NULL, &account);
     if (code == NODE_EXIT_OK)

@@ -165,6 +165,8 @@ class Init(Case):
         for hot in made["validator"], made["l1Account"]:
             self.assertExit(64, *register, hot, says="may own the stake")
         self.assertExit(0, *register, BOB)
+        self.write("v/l1/key.json", json.dumps({k: v for k, v in self.read("v/l1/key.json").items() if k != "address"}))
+        self.assertExit(64, *register, made["l1Account"], says="may own the stake")
 
     def test_an_l1_account_is_encrypted_only_with_a_password_that_opens_the_validator_key(self):
         right, wrong = self.write("right", "secret\n"), self.write("wrong", "secert\n")

@@ -206,6 +206,12 @@ class Validator(Case):
         self.join(1)
         self.assertEqual(self.info()["l1Committer"], SINK)
 
+    def test_join_opens_a_committers_key_that_shows_no_address(self):
+        file = self.home / "keys/account.json"
+        file.write_text(json.dumps({k: v for k, v in json.loads(file.read_text()).items() if k != "address"}))
+        self.join(1)
+        self.assertEqual(str(self.info()["l1Committer"]).lower(), self.d.accounts[COMMITTER])
+
     def test_the_list_counts_the_commits_of_named_accounts(self):
         self.addCleanup(self.d.batches.clear)
         for owner, founder, account in (3, 1, 0), (4, 2, BOB):
@@ -421,6 +427,16 @@ class Pool(Case):
         self.assertIn("resumed", self.tandem(*claim, "--json", sender=ALICE))
         self.assertAlmostEqual(self.l1.balance(SINK), 81 * ETHER // 10, delta=2000)
         self.sends_nothing("nothing is claimable", *claim, sender=ALICE)
+
+    def test_a_claim_repeats_an_interrupted_step_that_is_due_again(self):
+        self.create()
+        self.tandem("pool", "deposit", self.pool, "4ether", sender=ALICE)
+        self.l1.send(self.d.accounts[ALICE], self.pool, calldata("redeem(uint96)", 2 * ETHER))
+        claim = "pool", "claim", self.pool, "--to", SINK
+        self.interrupt(*claim, sender=ALICE)
+        self.unbond()
+        self.assertIn("push, time 2: in block", self.tandem(*claim, sender=ALICE))
+        self.assertEqual(self.l1.balance(SINK), 2 * ETHER)
 
     def test_delegators_leave_a_slashed_pool_without_its_operator(self):
         self.create()

@@ -539,6 +539,30 @@ class Walk(unittest.TestCase):
             self.bridge(*words)
         passed("an unreported payment is not repeated by another way")
 
+    def approved_and_not_paid(self) -> None:
+        words = "withdraw", "7wei", "--token", self.a.token, "--no-wait"
+        self.bridge("deposit", "7wei", "--token", self.a.token)
+        order = calldata(f"withdraw({ORDER})", Order(0, 0, ZERO, ZERO, 0, ZERO, 0, 0, 0))[:10]
+        with Endpoint(self.a.l2.url, lambda _, params: order in str(params) and 503) as node:
+            command = self.a.start("bridge", *words, "--fast", "--fee", "1wei", *self.user.flags(), "--rpc", node.url)
+            command.says("approval: in block")
+            command.stop(signal.SIGKILL)
+        self.assertEqual(self.bridge(*words)["status"], "executed")
+        passed("an approval is not taken for a payment")
+
+    def short_lifetimes(self) -> None:
+        def slow(method, params):
+            if calldata("rules()") in str(params):
+                words = self.a.l1(method, *params)
+                return {"result": f"{words[:66]}{3600:064x}{words[130:]}"}
+        words = "transfer", "8gwei", *self.across, "--no-wait", "--valid-for"
+        with Endpoint(self.a.l1, slow) as l1:
+            command = self.a.start("bridge", *words, "1h", *self.user.flags(), "--l1", l1.url)
+            self.assertIn("settles 3600 seconds after a proof", command.result(64)["error"])
+            self.a.start("bridge", *words, "3601", *self.user.flags(), "--l1", l1.url).result()
+        self.bridge(*words, "1")
+        passed("only on a development chain may a transfer expire before it settles")
+
     def invented_reverts(self) -> None:
         a, user = self.a, self.user
 
@@ -624,4 +648,5 @@ if __name__ == "__main__":
              walk.recipients, walk.stored_and_not_sent, walk.filled, walk.unfilled, walk.claims, walk.one_for_each_hash,
              walk.deliveries, walk.false_deliveries, walk.token_returns, walk.remote_nodes, walk.false_sources,
              walk.other_ways, walk.invented_reverts, walk.false_fees, walk.false_prices, walk.false_decimals,
-             walk.rebasing, walk.invented_orders, walk.remote_redirects, walk.unknown_code)
+             walk.rebasing, walk.invented_orders, walk.remote_redirects, walk.unknown_code,
+             walk.approved_and_not_paid, walk.short_lifetimes)

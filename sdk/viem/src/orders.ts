@@ -33,7 +33,7 @@ import { type Asset, isToken } from "./tokens.js";
 export type Order = ContractFunctionArgs<typeof advanceAbi, "payable", "fill">[0];
 /**
  * `open` to fillers, then `filled` or `unfilled`; `settled` once the standard payment has been made. It is
- * `unconfirmed` where only a remote node ties a payment to the transaction that was asked for.
+ * `unconfirmed` where only a remote node ties that outcome to the transaction that was asked for.
  */
 export type OrderStage = "open" | "filled" | "unfilled" | "settled" | "unconfirmed";
 export type OrderStatus = Order & {
@@ -177,6 +177,8 @@ export async function prepareOrder(
   return async () => ({ ...order, fillBy: await fillByOf(client, target, fillWithin) });
 }
 
+const netOf = ({ amount, fee }: Order): bigint => (fee < amount ? amount - fee : 0n);
+
 /** By the record at its destination. Only a transfer's or a withdrawal's own status can say that it is `settled`. */
 export async function readOrder(client: BridgeClient, target: ChainClient, listed: RpcOrder): Promise<OrderStatus> {
   const { advance } = await getContracts(client),
@@ -203,7 +205,7 @@ export async function readOrder(client: BridgeClient, target: ChainClient, liste
       blockNumber,
     }),
   ).catch(ifUnanswered([zeroAddress, false] as const));
-  const status = { ...order, id, secondsLeft: 0, arrives: order.fee < order.amount ? order.amount - order.fee : 0n };
+  const status = { ...order, id, secondsLeft: 0, arrives: netOf(order) };
   if (payee !== zeroAddress) return { ...status, stage: "filled", payee };
   // A delivery has cleared the payee, if there was one.
   if (used) return { ...status, stage: "unfilled" };
@@ -259,15 +261,15 @@ export function forRecipient<Status extends Progress<string> & { order?: OrderSt
 }
 
 /** The status without those `outcomes`, which rest on a remote node's word. */
-export function asHearsay<Status extends { stage: string; order?: OrderStatus }>(
+export function asHearsay<Status extends { stage: string; amount: bigint; order?: OrderStatus }>(
   status: Status,
   outcomes: Status["stage"][],
 ): Status {
   const { stage, order } = status,
-    isPaid = order?.stage === "filled" || order?.stage === "settled";
+    isOver = order && order.stage !== "open";
   return {
     ...status,
-    ...(isPaid && { order: { ...order, stage: "unconfirmed" } }),
+    ...(isOver && { amount: netOf(order), order: { ...order, stage: "unconfirmed", arrives: netOf(order) } }),
     ...(outcomes.includes(stage) && { stage: "unconfirmed", nodeSays: stage }),
   };
 }

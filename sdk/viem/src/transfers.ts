@@ -56,7 +56,7 @@ export type TransferParameters = Asset &
     destination: BridgeClient;
     /** For the recipient's `receiveMessage`: up to 1,024 bytes. With one, an amount of ether may be 0. */
     message?: Hex;
-    /** Seconds in which it can be delivered; by default 30 days. */
+    /** Seconds in which it can be delivered: more than the source's settlement delay, and by default 30 days. */
     validFor?: number;
     /** Lets a filler pay the recipient at once, for a fee; see `bestOffer`. It excludes `message` and `validFor`. */
     fast?: FastOptions;
@@ -72,6 +72,16 @@ export type TransferStatus = MessageStatus<TransferStage> &
     /** With the stage `unconfirmed`: the outcome that only a remote node shows. */
     nodeSays?: TransferStatus["stage"];
   };
+
+/** Only a development chain settles this soon, and tests let its transfers expire. */
+const DEVELOPMENT_DELAY_SECONDS_MAX = 60;
+
+async function checkLifetime(client: BridgeClient, validFor: number): Promise<void> {
+  const { chain } = await getContracts(client),
+    { finalityDelay } = await readContract(client.l1, { ...chain, functionName: "rules" });
+  if (validFor <= finalityDelay && finalityDelay > DEVELOPMENT_DELAY_SECONDS_MAX)
+    throw new TandemError(`It would expire before it can be delivered. validFor must be above ${finalityDelay}.`);
+}
 
 /** `token` is its address on L1. Returns the hash on the source, which names the transfer. */
 export async function transferToChain(client: BridgeClient, parameters: TransferParameters): Promise<Hash> {
@@ -92,6 +102,7 @@ export async function transferToChain(client: BridgeClient, parameters: Transfer
   ) {
     throw new TandemError(`No relayer has announced ${name} to this chain yet.`, "UnknownDestination");
   }
+  if (parameters.validFor !== undefined) await checkLifetime(client, validFor);
   const to = await recipientOf(client, parameters.to);
   await checkNotTwin(client, token, to);
   await checkNotPool(client, to);

@@ -113,6 +113,16 @@ const [own, ownThere, ownOnL1] = await Promise.all([create(client), create(desti
   });
 }
 
+// ---- a transfer that would expire before its batch settles
+{
+  const rules = encodeFunctionData({ ...(await client.getContracts()).chain, functionName: "rules" }),
+    slow = altered(l1 as never, "eth_call", (words: Hash, [{ data }]: [{ data: Hash }]) =>
+      data === rules ? words.slice(0, 66) + toHex(3600, { size: 32 }).slice(2) + words.slice(130) : words,
+    ),
+    sender = client.extend(tandemActions({ l1: slow }));
+  await assert.rejects(sender.transferToChain({ destination, amount: 1n, validFor: 3600 }), /must be above 3600/);
+}
+
 // ---- a token that was born on the chain
 const unexported = await client.getMirror({ token: own });
 assert.deepEqual([unexported.stage, unexported.isFixed, unexported.locked], ["unexported", false, 0n]);
@@ -495,6 +505,8 @@ for (const { assetOnL2, transfer, fills, net } of filled) {
 }
 const unfilled = await client.waitForTransfer({ ...late, until: ["deliverable"] });
 assert.deepEqual([unfilled.order?.stage, unfilled.amount], ["unfilled", amount]);
+const told = await remoteFiller(false).getTransferStatus(late);
+assert.deepEqual([told.order?.stage, told.order?.arrives, told.amount], ["unconfirmed", amount - fee, amount - fee]);
 await client.deliverTransfer(late);
 await has(destination, patient, amount);
 assert.equal((await client.getTransferTimeline(late)).filled, undefined);
